@@ -1,15 +1,14 @@
 // Compares the verdicts of the probe and of fio with a real etcd, on volumes with random faults.
 //
-//   npm run bench -- disk-verdicts [--seed 1] [--volumes 24] [--at-once 1] [--record FOLDER] [--replay] [--only etcd,fio,probe]
+//   npm run bench -- disk-verdicts [--seed 1] [--volumes 24] [--record FOLDER] [--replay] [--only etcd,fio,probe]
 //
-// Needs fio, `npm run peers` (or ETCD=path), and what support/slow-disk/README.md lists. A volume takes two to three minutes.
+// Needs fio, `npm run peers` (or ETCD=path), and what support/slow-disk/README.md lists. A volume takes two to three minutes, on an idle machine.
 // The judge is one member under ci-200-jobs, whose steady part lasts for at least two periods of a stall.
 // With --record, every trial is stored, and a second call measures only what is missing. --replay prints what is stored.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { parse, stringify } from 'yaml';
@@ -20,7 +19,6 @@ const { values: args } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
     volumes: { type: 'string', default: '24' },
-    'at-once': { type: 'string', default: '1' },
     only: { type: 'string', default: 'etcd,fio,probe' },
     record: { type: 'string' },
     replay: { type: 'boolean' },
@@ -30,6 +28,8 @@ const ROOT = join(import.meta.dirname, '../..');
 const ETCD = process.env.ETCD ?? join(ROOT, 'dist/peers/3.6.16/etcd');
 /** etcd's limits for the p99 of WAL syncs, commits and responses. */
 const LIMITS_MS = [10, 25, 150];
+/** For its longest response. One member cannot lose an election, but a leader that is silent for this long can. */
+const STALL_LIMIT_MS = 900;
 
 const scratch = mkdtempSync(join(tmpdir(), 'etcdmark-bench-verdicts-'));
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
@@ -102,7 +102,7 @@ async function measure(faults) {
   await withSlowVolume({ ...faults, SIZE: '2G' }, async (path) => {
     for (const trial of missing) {
       const result = await TRIALS[trial](path, faults);
-      writeFileSync(fileOf(faults, trial), JSON.stringify({ ...result, atOnce: Number(args['at-once']) }));
+      writeFileSync(fileOf(faults, trial), JSON.stringify(result));
       await execa('sync', ['--file-system', path]);
     }
   });
@@ -113,7 +113,10 @@ function rowOf(faults) {
   const files = Object.keys(TRIALS).map((trial) => fileOf(faults, trial));
   if (!files.every(existsSync)) return [];
   const [etcd, fio, probe] = files.map((file) => JSON.parse(readFileSync(file, 'utf8')));
-  const worst = Math.max(...etcd.latencies.map(({ p99 }, i) => p99 / LIMITS_MS[i]));
+  const worst = Math.max(
+    ...etcd.latencies.map(({ p99 }, i) => p99 / LIMITS_MS[i]),
+    etcd.latencies[2].max / STALL_LIMIT_MS,
+  );
   const truth = worst >= 1.5 || etcd.errors > 0 ? 'misses' : worst < 2 / 3 ? 'healthy' : 'near a limit';
   return [{ faults, etcd, probe, truth, fio: { ...fio, verdict: fio.p99Ms < LIMITS_MS[0] ? 'pass' : 'fail' } }];
 }
@@ -123,20 +126,21 @@ function print(rows) {
   const answer = ({ verdict }) => ({ pass: 'Yes', fail: 'No', inconclusive: 'Cannot tell' })[verdict];
   const ms = (value) => value.toFixed(value < 10 ? 1 : 0);
   const p99s = (latencies) => latencies.map(({ p99 }) => ms(p99)).join(' / ');
-  console.log('| volume | etcd | WAL / commit / response | probe | WAL / commit / wait | fio |\n|-|-|-|-|-|-|');
+  console.log(
+    '| volume | etcd | WAL / commit / response | longest | probe | WAL / commit / wait | fio |\n|-|-|-|-|-|-|-|',
+  );
   for (const { faults, etcd, fio, probe, truth } of rows) {
     const probed = p99s([probe.walFsyncMs, probe.backendCommitMs, probe.writeWaitMs]);
     console.log(
-      `| ${nameOf(faults)} | ${truth} | ${p99s(etcd.latencies)} | ${answer(probe)} | ${probed} | ${answer(fio)}, ${ms(fio.p99Ms)} |`,
+      `| ${nameOf(faults)} | ${truth} | ${p99s(etcd.latencies)} | ${ms(etcd.latencies[2].max)} | ${answer(probe)} | ${probed} | ${answer(fio)}, ${ms(fio.p99Ms)} |`,
     );
   }
   const [bad, good] = ['misses', 'healthy'].map((truth) => rows.filter((row) => row.truth === truth));
   const yes = (some, tool) => some.filter((row) => row[tool].verdict === 'pass').length;
   const bucket = ({ p99 }) => Math.max(0, Math.ceil(Math.log2(p99)));
   const near = rows.filter(({ etcd, probe }) => Math.abs(bucket(etcd.latencies[0]) - bucket(probe.walFsyncMs)) <= 1);
-  const atOnce = Math.max(0, ...rows.map(({ etcd }) => etcd.atOnce));
   console.log(`
-p99 in ms. Seed ${args.seed}, ${rows.length} of ${args.volumes} volumes, ${atOnce} at a time.
+p99 in ms. Seed ${args.seed}, ${rows.length} of ${args.volumes} volumes.
 etcd misses a limit by a factor of 1.5 on ${bad.length}: Yes from the probe ${yes(bad, 'probe')}, from fio ${yes(bad, 'fio')}
 etcd stays under two thirds of each limit on ${good.length}: Yes from the probe ${yes(good, 'probe')}, from fio ${yes(good, 'fio')}
 The probe's p99 is in the bucket of etcd's WAL p99, or next to it, on ${near.length}`);
@@ -147,16 +151,8 @@ The probe's p99 is in the bucket of etcd's WAL p99, or next to it, on ${near.len
 }
 
 const volumes = drawVolumes(Number(args.volumes), seededRandom(Number(args.seed)));
-const waiting = args.replay ? [] : [...volumes];
-await Promise.all(
-  Array.from({ length: Number(args['at-once']) }, async (_, lane) => {
-    // Otherwise the bursts of all volumes would need the CPUs at the same time.
-    if (!args.replay) await sleep(lane * 10_000);
-    while (waiting.length > 0) {
-      const faults = waiting.shift();
-      await measure(faults).catch((error) => console.error(`${nameOf(faults)}: ${error.message}`));
-    }
-  }),
-);
+for (const faults of args.replay ? [] : volumes) {
+  await measure(faults).catch((error) => console.error(`${nameOf(faults)}: ${error.message}`));
+}
 const rows = volumes.flatMap(rowOf);
 process.exitCode = print(rows) && rows.length === volumes.length ? 0 : 1;

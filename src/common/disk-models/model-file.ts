@@ -43,6 +43,9 @@ const ModelFileSchema = z.strictObject({
   ),
   episodes: z.strictObject({ everyS: positive, lengthS: positive, factor: positive }).optional(),
   stalls: z.strictObject({ everyS: positive, lengthMs: positive }).optional(),
+  objection: z
+    .strictObject({ verdict: z.enum(['fail', 'inconclusive']), text: z.string(), profile: z.string().optional() })
+    .optional(),
 });
 
 export function serializeModel(model: DiskModel): string {
@@ -66,8 +69,8 @@ export function parseModel(text: string, name: string): DiskModel {
       `${name} is not a disk model of version ${DISK_MODEL_VERSION}: ${where}: ${issue?.message ?? 'invalid'}`,
     );
   }
-  const { schemaVersion: _version, kind: _kind, note, episodes, stalls, ...model } = result.data;
-  return { ...model, ...definedOf({ note, episodes, stalls }) };
+  const { schemaVersion: _version, kind: _kind, note, episodes, stalls, objection, ...model } = result.data;
+  return { ...model, ...definedOf({ note, episodes, stalls, objection }) };
 }
 
 /** A text with a slash or the ending .json names a file, any other text a model of the catalogue. */

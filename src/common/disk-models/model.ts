@@ -26,6 +26,14 @@ export interface DiskModel {
   readonly episodes?: EpisodeModel;
   /** The volume stands still once in every period. */
   readonly stalls?: { readonly everyS: number; readonly lengthMs: number };
+  /** Why the probe could not say Yes for etcd. The latencies of the WAL need not show it, as with slow commits. */
+  readonly objection?: {
+    readonly verdict: 'fail' | 'inconclusive';
+    /** A clause. */
+    readonly text: string;
+    /** The profile under which it was found. */
+    readonly profile?: string | undefined;
+  };
   /** Other work that shares the limits. It belongs to a run, so files do not have it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
 }

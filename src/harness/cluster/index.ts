@@ -83,12 +83,13 @@ export async function checkTarget(spec: TargetSpec): Promise<void> {
 
 async function spawnModelled(options: SpawnOptions, text: string): Promise<Target> {
   // Read here too, so that a wrong model is refused before anything starts, and for its name in the Run.
-  const { name, confidence } = readModel(text);
+  const { name, confidence, objection } = readModel(text);
   const flag = `--experiment-disk-model=${isModelFile(text) ? resolve(text) : text}`;
   return {
     ...(await spawnCluster({ ...options, flags: [...options.flags, flag] })),
     diskModel: name,
     diskModelConfidence: confidence,
+    ...(objection?.verdict === 'fail' && { diskModelFault: { text: objection.text, profile: objection.profile } }),
   };
 }
 

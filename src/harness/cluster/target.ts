@@ -56,6 +56,7 @@ export interface Target {
   /** The name of the disk model that slows the members down, if any. */
   readonly diskModel?: string;
   readonly diskModelConfidence?: DiskModel['confidence'];
+  readonly diskModelFault?: Omit<NonNullable<DiskModel['objection']>, 'verdict'>;
   /** Other work that shares the disk, or its model, with the members. */
   readonly neighbour?: string;
   /** Injects faults into members. Only members started here allow that. */

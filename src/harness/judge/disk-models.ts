@@ -21,6 +21,7 @@ export function judgeModel(model: DiskModel): { verdict: Verdict; text: string }
   if (judgeStalls({ max: longestMs }).verdict === 'fail') {
     return { verdict: 'fail', text: `it stands still for ${formatMs(longestMs)}, which costs etcd its leader` };
   }
+  if (model.objection !== undefined) return { verdict: model.objection.verdict, text: model.objection.text };
   const stallMs = modelQuantileMs(model, 0.999);
   if (stallMs >= HEARTBEAT_MS) {
     return { verdict: 'inconclusive', text: `0.1% of the syncs take over ${formatMs(stallMs)}, and delay heartbeats` };

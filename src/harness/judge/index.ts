@@ -17,12 +17,20 @@ export type { Reason } from '../results/run/index.ts';
 export { DISK_METRICS, overloadsSharedDisk, sharedDiskText } from './member-disks.ts';
 export { findBottleneck, saturation } from './bottleneck.ts';
 export { judgeRunOnModel, longestModelledMs } from './disk-models.ts';
-export { budgetVerdict, syncVerdict } from './syncs.ts';
+export { budgetVerdict, excessMs, syncVerdict } from './syncs.ts';
 export { judgeStalls } from './stalls.ts';
 export { type Rule } from './rule.ts';
 export { type Judgement } from './run-reasons.ts';
 export { isActionable } from './findings/index.ts';
-export { decidingEtcdLatency, judgeProbe, p99Verdict, withPeers, type MeasuredProbe } from './probe.ts';
+export {
+  decidingEtcdLatency,
+  judgeProbe,
+  likelyVerdict,
+  objectionOf,
+  p99Verdict,
+  withPeers,
+  type MeasuredProbe,
+} from './probe.ts';
 export { isRemark, obstacleOf } from './probe-warnings.ts';
 export { pasteText, SETTING_FORMATS, type SettingFormat, type SettingValues } from './settings-text.ts';
 export { diskNeed, IDLE_CLUSTER, judgeDisk, speedOf } from './disk-need.ts';

@@ -1,6 +1,6 @@
 /**
  * Reasons to doubt the latency that a probe measured. Most only cause a warning. Some forbid the verdict 'pass', because the syncs may not
- * have reached a device. If the processor was overloaded, 'fail' is forbidden, because the disk may not be the cause.
+ * have reached a device. 'fail' is forbidden if the probe waited for a CPU long enough to explain its slow syncs.
  */
 import { formatBytes, formatMs, formatNumber, formatShare } from '../results/run/index.ts';
 import type { Probe, Verdict, Volume, Warning } from '../results/run/index.ts';
@@ -28,6 +28,8 @@ export interface Observations {
   readonly clockStepUs: number;
   /** The share of the time that the measuring thread waited for a processor. */
   readonly cpuWaitShare: number;
+  /** The share of the time that the syncs would have to save for a p99 within the budget. */
+  readonly excessShare: number;
   /** The files got their size without fallocate. */
   readonly truncated: boolean;
   readonly platform: string;
@@ -226,9 +228,19 @@ export const WARNING_RULES: readonly WarningRule[] = [
     ...OF_METHOD,
     limit: 'probeCpuWait',
     forbids: { fail: true, because: 'the processor was busy' },
-    check: ({ cpuWaitShare }, share) =>
-      cpuWaitShare > share && {
+    check: ({ cpuWaitShare, excessShare }, share) =>
+      cpuWaitShare > Math.max(share, excessShare) && {
         text: `The probe waited for a processor ${formatShare(cpuWaitShare)} of the time, so the disk is faster than measured.`,
+      },
+  },
+  {
+    id: 'some-cpu-wait',
+    ...OF_METHOD,
+    limit: 'probeCpuWait',
+    check: ({ cpuWaitShare, excessShare }, share) =>
+      cpuWaitShare > share &&
+      cpuWaitShare <= excessShare && {
+        text: `The probe waited for a CPU ${formatShare(cpuWaitShare)} of the time, too little to explain the slow syncs.`,
       },
   },
   {
@@ -330,6 +342,11 @@ export function rulesOut(code: string, verdict: Verdict): boolean {
 /** Why a warning left the probe without a verdict, in short. */
 export function obstacleOf({ warnings }: Probe): string | undefined {
   return ruleOf(warnings.find(({ rulesOutVerdict }) => rulesOutVerdict)?.code)?.forbids?.because;
+}
+
+/** Why the warnings rule out this verdict, in short; undefined if they do not. */
+export function obstacleTo(verdict: Verdict, warnings: readonly Warning[]): string | undefined {
+  return ruleOf(warnings.find(({ code }) => rulesOut(code, verdict))?.code)?.forbids?.because;
 }
 
 export function isRemark({ code }: Warning): boolean {

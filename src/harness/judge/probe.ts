@@ -1,7 +1,8 @@
 /** Judges a measured probe. */
+import type { DiskModel } from '../../common/disk-models/index.ts';
 import { type Latency, type Probe, worstVerdict } from '../results/run/index.ts';
 import { causeOf, probeChecks } from './probe-checks.ts';
-import { type Observations, probeWarnings, rulesOut, verdictAfter } from './probe-warnings.ts';
+import { type Observations, obstacleTo, probeWarnings, rulesOut, verdictAfter } from './probe-warnings.ts';
 import { bandOf, budgetVerdict } from './syncs.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 import { peerTimeouts } from './timeouts.ts';
@@ -94,4 +95,36 @@ export function p99Verdict(probe: Probe): Probe['verdict'] {
   if (decidedBy === undefined || budgetMs === undefined) return verdict;
   const [low, high] = p99IntervalMs ?? [0, Infinity];
   return verdictAfter(warnings, isWellBelow(probe) ? 'pass' : budgetVerdict({ low, high }, budgetMs));
+}
+
+/** Assumed: below this, neither answer is likely. */
+const LIKELY_CONFIDENCE = 0.75;
+
+/**
+ * The verdict that a longer probe would probably give. Undefined if neither is likely, or if the measured p99 speaks for the other one, which
+ * happens with few samples.
+ */
+export function likelyVerdict({ overBudget }: Probe, isP99Slow: boolean): 'pass' | 'fail' | undefined {
+  const passConfidence = overBudget?.passConfidence ?? (isP99Slow ? 0 : 1);
+  if (passConfidence >= LIKELY_CONFIDENCE && !isP99Slow) return 'pass';
+  if (1 - passConfidence >= LIKELY_CONFIDENCE && isP99Slow) return 'fail';
+  return undefined;
+}
+
+/** What a saved model must keep, so that no other command passes a disk that its probe did not. etcd's budget counts, whichever was given. */
+export function objectionOf(probe: Probe): DiskModel['objection'] {
+  const forEtcd = { ...probe, budgetMs: DEFAULT_THRESHOLDS.walFsyncHealthyP99.value };
+  const missed = probeChecks(forEtcd).filter(({ verdict }) => verdict !== 'pass');
+  const check = missed.find(({ verdict }) => verdict === 'fail') ?? missed[0];
+  if (check !== undefined) {
+    const verdict = verdictAfter(probe.warnings, check.verdict) === 'fail' ? 'fail' : 'inconclusive';
+    const profile = probe.load?.name;
+    const found = check.text.charAt(0).toLowerCase() + check.text.slice(1);
+    return { verdict, profile, text: `as probed${profile === undefined ? '' : ` under ${profile}`}, ${found}` };
+  }
+  const isUndecided = probe.verdict === 'inconclusive' && (probe.p99IntervalMs?.[1] ?? Infinity) >= forEtcd.budgetMs;
+  const obstacle = obstacleTo('pass', probe.warnings) ?? (isUndecided ? 'the p99 may be over the limit' : undefined);
+  return obstacle === undefined
+    ? undefined
+    : { verdict: 'inconclusive', text: `its probe could not tell, because ${obstacle}` };
 }

@@ -114,7 +114,15 @@ function excuseFor(run: MeasuredRun, { metric, comparison, value }: Threshold): 
 function loadAndDisks(run: MeasuredRun): Reason[] {
   const disks = memberDisks(run).map(({ metric, verdict, text }) => ({ metric, verdict, text }));
   const faults = disks.filter(({ verdict }) => verdict === 'fail');
-  return [...faults, ...load(run), ...disks.filter((reason) => !faults.includes(reason))];
+  return [...faults, ...load(run), ...disks.filter((reason) => !faults.includes(reason)), ...modelledFault(run)];
+}
+
+/** A model slows only the WAL down, and a short run can miss its stalls. Another load may be light enough for the real disk. */
+function modelledFault({ target: { diskModelFault: fault }, profile }: MeasuredRun): Reason[] {
+  if (fault === undefined) return [];
+  const [metric, text] = ['target.diskModelFault', `The real disk failed: ${fault.text}.`];
+  if (fault.profile === profile.name) return [{ metric, verdict: 'fail', text }];
+  return [{ metric, verdict: 'inconclusive', text: `${text} To judge it for this load, probe it with --profile.` }];
 }
 
 function judgeThreshold(run: MeasuredRun, { metric, comparison, value, unit }: Threshold): Reason {

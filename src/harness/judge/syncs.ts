@@ -1,7 +1,7 @@
 /** Whether syncs are fast enough: at most 1 % of them may take longer than the limit. */
 import { histogramFrom } from '../results/histogram.ts';
 import { type Band, isMeasured, type Latency, type Verdict } from '../results/run/index.ts';
-import { lastTrue, type QuantileInterval, shareConfidence } from '../results/stats/index.ts';
+import { lastTrue, type QuantileInterval, shareConfidence, sum } from '../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
 
 export const SLOW_SHARE = 0.01;
@@ -50,6 +50,15 @@ export function fewSyncsVerdict(latency: Latency, limitMs: number): { verdict: V
   const slow = count - lastTrue(0, count, (rank) => rank === 0 || msAt(rank) < limitMs);
   const allowed = Math.max(SLOW_SHARE * count, Math.min(SLOW_PER_HICCUP + 1, count / 2));
   return { verdict: slow === 0 || slow + 1 <= allowed ? 'pass' : slow - 1 > allowed ? 'fail' : 'inconclusive', slow };
+}
+
+/** How much time these timed syncs would have to save, all together, for a p99 within the limit. */
+export function excessMs(latency: Latency, limitMs: number): number {
+  const histogram = histogramFrom(latency);
+  const overMs = (percentile: number): number =>
+    Math.max(0, histogram.getValueAtPercentile(percentile) / 1000 - limitMs);
+  // Each hundredth of the syncs counts with its median.
+  return (sum(Array.from({ length: 99 }, (_, i) => overMs(i + 0.5))) * latency.count) / 100;
 }
 
 /** How many durations certainly exceeded a limit: those above the next bound of the histogram. */

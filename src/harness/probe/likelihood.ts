@@ -1,22 +1,10 @@
 /** What an inconclusive probe still tells: what is likely, and how sure that is. */
+import { likelyVerdict } from '../judge/index.ts';
 import { formatCount, formatMs, formatSeconds, formatShare, isMeasured, type Probe } from '../results/run/index.ts';
 import { judgedLatency } from './recipes/index.ts';
 
 /** Nobody should have to wait longer than this for an answer. */
 const LONGEST_WAIT_S = 120;
-/** Below this, neither answer is likely. */
-const LIKELY = 0.75;
-
-/**
- * The verdict that a longer probe would probably give. Undefined if neither is likely, or if the measured p99 speaks for the other one, which
- * happens with few samples.
- */
-export function likelyVerdict({ overBudget }: Probe, isP99Slow: boolean): 'pass' | 'fail' | undefined {
-  const passConfidence = overBudget?.passConfidence ?? (isP99Slow ? 0 : 1);
-  if (passConfidence >= LIKELY && !isP99Slow) return 'pass';
-  if (1 - passConfidence >= LIKELY && isP99Slow) return 'fail';
-  return undefined;
-}
 
 /** Undefined if there is a verdict, if a warning rules it out, or if the probe does not say how many samples were too slow. */
 export function likelihoodText(probe: Probe): string | undefined {

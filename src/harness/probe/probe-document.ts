@@ -12,6 +12,7 @@ interface DocumentParts extends ProbeSetup {
   readonly freeBytes: number;
   readonly clockStepUs: number;
   readonly cpuWaitShare: number;
+  readonly excessShare: number;
   readonly during: DiskCounters | undefined;
   readonly before: { readonly busyShare: number; readonly writesPerS: number } | undefined;
   readonly writers: readonly Writer[];

@@ -6,7 +6,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { countersBetween, diskCounters, hostTree, otherWriters, processWrites } from '../host/index.ts';
 import type { DiskCounters, Tree } from '../host/index.ts';
-import { judgeProbe, type MeasuredProbe } from '../judge/index.ts';
+import { excessMs, judgeProbe, type MeasuredProbe } from '../judge/index.ts';
 import type { Probe } from '../results/run/index.ts';
 import { explainFailure } from './failure.ts';
 import { measure, type Second, type Measurement } from './load/measurement.ts';
@@ -104,13 +104,14 @@ async function measureProbe(given: ProbeOptions, environment: ProbeEnvironment):
 interface Outcome {
   readonly result: RecipeResult;
   readonly cpuWaitShare: number;
+  readonly excessShare: number;
   readonly unfinishedStep?: string;
 }
 
 /** Only the step that goes on. A load tells how long it waited for a CPU when it ends. */
 function unfinished(main: Measurement, phase: string): Outcome {
   const probe = { walFsyncMs: main.syncMs, writeMs: main.writeMs };
-  return { result: { main, syncs: main.samples, probe }, cpuWaitShare: 0, unfinishedStep: phase };
+  return { result: { main, syncs: main.samples, probe }, cpuWaitShare: 0, excessShare: 0, unfinishedStep: phase };
 }
 
 /** Runs the steps of the recipe, and reports their progress. */
@@ -157,7 +158,12 @@ async function runRecipe(
   });
   if (result.main.samples === 0)
     throw new OperationError('the probe ended before the first sync: use a longer --duration');
-  return { result, cpuWaitShare: measured.durationS === 0 ? 0 : measured.cpuWaitMs / 1000 / measured.durationS };
+  const shareOf = (ms: number): number => (measured.durationS === 0 ? 0 : ms / 1000 / measured.durationS);
+  return {
+    result,
+    cpuWaitShare: shareOf(measured.cpuWaitMs),
+    excessShare: shareOf(excessMs(result.main.syncMs, budget.p99Ms)),
+  };
 }
 
 /** How busy the disk is before the probe. */

@@ -7,6 +7,7 @@
  * database's commits, which a model does not simulate. Stalls come by the clock, so they are taken out of the tables.
  */
 import { OperationError } from '../../common/base/errors.ts';
+import { objectionOf } from '../judge/index.ts';
 import { isMeasured, type Latency, type Probe } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
 import { flatLimit, type DiskModel, type LimitModel, type QuantilePoint } from '../../common/disk-models/index.ts';
@@ -35,6 +36,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       ? byRate
       : [{ ratePerS: probe.walFsyncMs.count / probe.durationS, quantiles: quantilesOf(whole, 1 - share) }];
   const writesPerSync = Math.max(1, probe.deviceUse?.writesPerSync ?? 1);
+  const objection = objectionOf(probe);
   return {
     name,
     title: `${probe.volume.class ?? 'volume'} under ${probe.path}, measured${beside}`,
@@ -51,6 +53,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       ...(probe.traits?.bytesPerS ? [flatLimit('bytes', probe.traits.bytesPerS)] : []),
     ],
     ...(stalls && { stalls }),
+    ...(objection && { objection }),
   };
 }
 

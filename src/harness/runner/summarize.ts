@@ -190,7 +190,7 @@ function eachGenerator({ loads, profile, remote }: Measured): Pick<GeneratorStat
 function targetInfo(target: Target, log: MemberLog): TargetInfo {
   const quota = Math.max(0, ...[...log.readings.values()].map((list) => list.at(-1)?.values.quotaBytes ?? 0));
   const settings = quota === 0 ? target.settings : { ...target.settings, quotaBackendBytes: quota };
-  const { diskModel, diskModelConfidence, neighbour } = target;
+  const { diskModel, diskModelConfidence, diskModelFault, neighbour } = target;
   const spawned = target.kind !== 'endpoints';
   return {
     kind: target.kind,
@@ -198,7 +198,7 @@ function targetInfo(target: Target, log: MemberLog): TargetInfo {
     members: target.memberCount ?? target.members.length,
     endpoints: [...target.endpoints],
     settings,
-    ...definedOf({ diskModel, diskModelConfidence, neighbour }),
+    ...definedOf({ diskModel, diskModelConfidence, diskModelFault, neighbour }),
     ...(spawned ? { colocated: true, cpuCount: availableParallelism() } : {}),
   };
 }

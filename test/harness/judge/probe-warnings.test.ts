@@ -22,6 +22,7 @@ function observed(name: string, changes: Partial<Observations> = {}): Observatio
     medianUs: 900,
     clockStepUs: 0.05,
     cpuWaitShare: 0,
+    excessShare: 0,
     truncated: false,
     platform: 'linux',
     during: counters,

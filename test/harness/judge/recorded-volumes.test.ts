@@ -11,6 +11,7 @@ import { recordedTree } from '../../support/recorded-tree.ts';
 interface Recorded {
   readonly name: string;
   readonly etcdP99Ms: Readonly<Record<'wal' | 'commit' | 'response', number>>;
+  readonly etcdLongestMs?: number;
   readonly document: MeasuredProbe['document'];
 }
 
@@ -22,6 +23,7 @@ const observations: MeasuredProbe['observations'] = {
   medianUs: 1000,
   clockStepUs: 0.1,
   cpuWaitShare: 0,
+  excessShare: 0,
   truncated: false,
   platform: 'linux',
   during: undefined,
@@ -30,12 +32,14 @@ const observations: MeasuredProbe['observations'] = {
 };
 
 const text = gunzipSync(readFileSync(new URL('recorded-volumes.json.gz', import.meta.url))).toString();
-const volumes = (JSON.parse(text) as Recorded[]).map(({ name, etcdP99Ms: { wal, commit, response }, document }) => {
-  const [low, high] = document.p99IntervalMs ?? [0, Infinity];
-  const main = { judgedMs: document.walFsyncMs, interval: { low, high }, secondsToDecide: undefined };
-  const { verdict, cause } = judgeProbe({ document, observations, main, hasOwnBudget: false });
-  return { name, verdict, cause, ofLimit: Math.max(wal / 10, commit / 25, response / 150) };
-});
+const volumes = (JSON.parse(text) as Recorded[]).map(
+  ({ name, etcdP99Ms: { wal, commit, response }, etcdLongestMs = 0, document }) => {
+    const [low, high] = document.p99IntervalMs ?? [0, Infinity];
+    const main = { judgedMs: document.walFsyncMs, interval: { low, high }, secondsToDecide: undefined };
+    const { verdict, cause } = judgeProbe({ document, observations, main, hasOwnBudget: false });
+    return { name, verdict, cause, ofLimit: Math.max(wal / 10, commit / 25, response / 150, etcdLongestMs / 900) };
+  },
+);
 
 it.each(volumes.filter(({ ofLimit }) => ofLimit >= 1.5))(
   'gives no Yes where etcd missed a limit: $name',

@@ -95,6 +95,14 @@ describe('the default probe', () => {
     expect(result.verdict).toBe('fail');
   });
 
+  it.each([
+    [4000, 'fail'],
+    [25_000, 'inconclusive'],
+  ])('lets %d ms without a CPU excuse only that much of 18 s over the budget: %s', async (waitMs, verdict) => {
+    let waitedMs = 0;
+    expect((await probe({ ...disk(() => 25), cpuWaitMs: () => (waitedMs += waitMs) })).verdict).toBe(verdict);
+  });
+
   it('ends with the error of the commits, and leaves no files', async () => {
     const full = (): number => {
       throw new Error('no space left');

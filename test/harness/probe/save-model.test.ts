@@ -5,6 +5,10 @@ import { nearestRank } from '../../../src/harness/results/stats/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { modelFromProbe } from '../../../src/harness/probe/save-model.ts';
 import { modelledVolume, modelQuantileMs } from '../../../src/common/disk-models/index.ts';
+import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
+import { judgeModel } from '../../../src/harness/judge/disk-models.ts';
+import { judgeRun } from '../../../src/harness/judge/index.ts';
+import { buildRun } from '../../support/run-builder.ts';
 
 function probe(valuesMs: readonly number[], more: Partial<Probe> = {}): Probe {
   return {
@@ -119,5 +123,44 @@ describe('a disk model from a probe', () => {
 
   it('needs a probe of the WAL', () => {
     expect(() => modelFromProbe(probe([1], { walFsyncMs: emptyLatency() }), 'x')).toThrow(/needs a probe of the WAL/);
+  });
+});
+
+describe('the verdict of a probe in its model', () => {
+  const all = (ms: number) => new Array<number>(600).fill(ms);
+  const load = { name: 'ci-200-jobs', writesPerS: 300, bytesPerS: 2e6, writesPerChain: 1 };
+  const saved = (more: Partial<Probe>) =>
+    parseModel(serializeModel(modelFromProbe(probe(all(2), { load, p99IntervalMs: [1, 3], ...more }), 'mine')), 'mine');
+  const slowCommits = { backendCommitMs: latencyOf(all(40)) };
+
+  it.each<[string, Partial<Probe>, string, RegExp]>([
+    ['a good disk', {}, 'pass', /as probed/],
+    ['slow commits', slowCommits, 'fail', /under ci-200-jobs, 1% of database commits take over 40 ms/],
+    ['slow commits within a looser budget', { ...slowCommits, budgetMs: 50 }, 'fail', /the limit is 25 ms/],
+    ['a miss of a stricter budget', { verdict: 'fail', budgetMs: 1 }, 'pass', /as probed/],
+    ['waiting writes', { writeWaitMs: latencyOf(all(300)) }, 'fail', /a write waits/],
+    [
+      'slow commits without a CPU',
+      { ...slowCommits, warnings: [{ code: 'cpu-wait', text: '' }] },
+      'inconclusive',
+      /commits/,
+    ],
+    ['a folder in memory', { warnings: [{ code: 'memory', text: '' }] }, 'inconclusive', /in memory/],
+    ['too few syncs', { verdict: 'inconclusive', p99IntervalMs: null }, 'inconclusive', /could not tell/],
+  ])('reaches a plan: %s', (_, more, verdict, text) => {
+    const judged = judgeModel(saved(more));
+    expect(judged.verdict).toBe(verdict);
+    expect(judged.text).toMatch(text);
+  });
+
+  it('keeps a run on the model from passing', () => {
+    const run = buildRun();
+    const probedUnder = (profile: string) =>
+      judgeRun({ ...run, target: { ...run.target, diskModelFault: { text: 'slow commits', profile } } }).verdict;
+    expect([judgeRun(run).verdict, probedUnder(run.profile.name), probedUnder('other')]).toEqual([
+      'pass',
+      'fail',
+      'inconclusive',
+    ]);
   });
 });

@@ -1,13 +1,13 @@
 /** The verdict of a disk probe and its reasons, in words. */
-import { decidingEtcdLatency, DEFAULT_THRESHOLDS, isRemark, obstacleOf, p99Verdict } from '../../judge/index.ts';
 import {
-  judgedLatency,
-  judgedName,
-  likelihoodText,
+  decidingEtcdLatency,
+  DEFAULT_THRESHOLDS,
+  isRemark,
   likelyVerdict,
-  liveEtcdTexts,
-  recipeView,
-} from '../../probe/index.ts';
+  obstacleOf,
+  p99Verdict,
+} from '../../judge/index.ts';
+import { judgedLatency, judgedName, likelihoodText, liveEtcdTexts, recipeView } from '../../probe/index.ts';
 import {
   countOf,
   formatCount,

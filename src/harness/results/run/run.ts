@@ -41,6 +41,8 @@ const TargetSchema = storedObject({
   diskModel: z.string().optional(),
   /** Where the latencies of that model come from. */
   diskModelConfidence: z.enum(['measured', 'high', 'medium', 'low']).optional(),
+  /** Why the disk behind that model failed its probe, and under which profile. */
+  diskModelFault: storedObject({ text: z.string(), profile: z.string().optional() }).optional(),
   /** Other work that shared the disk, or its model, with the members. */
   neighbour: z.string().optional(),
   /** The members run on one machine, so their round trip does not show a real network. */
