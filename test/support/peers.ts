@@ -1,6 +1,6 @@
 /**
- * Tests that need other programs, such as a real etcd, etcdctl, fio or Chromium. Without the program, they are skipped, but in
- * CI they fail, so that CI cannot pass without them. Only Go may be missing in CI.
+ * Tests that need other programs, such as a real etcd, etcdctl, fio or Chromium. Without the program, they are skipped. With
+ * REQUIRE_PEERS they fail, so that .ci/run cannot pass without them.
  */
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -56,10 +56,10 @@ export function describeWithPeers(peers: readonly Peer[], name: string, body: ()
   const missing = peers.filter((peer) => findPeer(peer) === undefined);
   if (missing.length === 0) {
     describe(name, body);
-  } else if (process.env['CI'] && missing.some((peer) => !NOT_INSTALLABLE.includes(peer))) {
+  } else if (process.env['REQUIRE_PEERS'] && missing.some((peer) => !NOT_INSTALLABLE.includes(peer))) {
     describe(name, () => {
       it(`needs ${missing.join(', ')}`, () => {
-        throw new Error(`not installed in CI: ${missing.join(', ')}`);
+        throw new Error(`not installed: ${missing.join(', ')}`);
       });
     });
   } else {
