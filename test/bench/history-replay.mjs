@@ -41,13 +41,22 @@ function measure() {
   const { verdict, generator, server, total } = JSON.parse(stdout);
   const { cpuUsPerOp, rssBytes } = server;
   const { p50, p99 } = total.responseMs;
-  return { verdict, saturated: generator.saturated, cpuUsPerOp, rssBytes, p50, p99, ratePerS: total.ratePerS };
+  return {
+    verdict,
+    saturated: generator.saturated,
+    generatorUs: generator.cpuUsPerOp,
+    cpuUsPerOp,
+    rssBytes,
+    p50,
+    p99,
+    ratePerS: total.ratePerS,
+  };
 }
 
 function replay(runs, cpuFactor, random) {
   const left = [...runs];
   const nights = Array.from({ length: NIGHTS + 1 }, (_, night) => {
-    const [{ verdict, saturated, cpuUsPerOp, rssBytes, p50, p99, ratePerS }] = left.splice(
+    const [{ verdict, saturated, generatorUs, cpuUsPerOp, rssBytes, p50, p99, ratePerS }] = left.splice(
       random.below(left.length),
       1,
     );
@@ -55,7 +64,7 @@ function replay(runs, cpuFactor, random) {
       ...FRAME,
       verdict,
       startedAt: new Date(Date.UTC(2026, 0, 1 + night)).toISOString(),
-      generator: { saturated },
+      generator: { saturated, cpuUsPerOp: generatorUs },
       server: { cpuUsPerOp: cpuUsPerOp * (night === NIGHTS ? cpuFactor : 1), rssBytes },
       total: { ...FRAME.total, ratePerS, responseMs: { ...FRAME.total.responseMs, p50, p99 } },
     };

@@ -32,6 +32,7 @@ function night(day: number, cpuUsPerOp = 100 + 3 * Math.sin(2 * day), changes: P
 const NIGHTS = Array.from({ length: 20 }, (_, i) => night(i + 1));
 const OVERLOADED = { generator: { ...RUN.generator, saturated: true } };
 const SLOW = { total: { ...RUN.total, responseMs: { ...RUN.total.responseMs, p50: 50 } } };
+const SLOW_TAIL = { total: { ...RUN.total, responseMs: { ...RUN.total.responseMs, p99: 500 } } };
 const ELSEWHERE = { environment: { ...RUN.environment, cpu: 'Graviton' } };
 
 describe('the newest run against a history', () => {
@@ -44,6 +45,8 @@ describe('the newest run against a history', () => {
     ['a run cut short', night(21, 100, { partial: true }), 'inconclusive'],
     ['an overloaded generator', night(21, 100, { ...OVERLOADED, verdict: 'inconclusive' }), 'inconclusive'],
     ['slow answers', night(21, 100, SLOW), 'fail'],
+    ['a high p99 alone', night(21, 100, SLOW_TAIL), 'inconclusive'],
+    ['a high p99 that misses a limit', night(21, 100, { ...SLOW_TAIL, verdict: 'fail' }), 'fail'],
     ['slow answers and a late generator', night(21, 100, { ...OVERLOADED, ...SLOW }), 'inconclusive'],
     ['usual answers despite a late generator', night(21, 100, OVERLOADED), 'pass'],
     ['another rate', night(21, 100, { total: { ...RUN.total, scheduled: 9 } }), 'inconclusive'],
@@ -70,6 +73,33 @@ describe('the newest run against a history', () => {
     expect(compareWithHistory(NIGHTS, moved, true).verdict).toBe('fail');
     const pairs = NIGHTS.map((run, i) => (i % 2 === 0 ? run : { ...run, ...ELSEWHERE }));
     expect([compareStored(pairs).verdict, compareStored(pairs, true).verdict]).toEqual(['inconclusive', 'pass']);
+  });
+});
+
+describe('measured nights on a machine whose speed varies', () => {
+  const file = join(import.meta.dirname, '../../golden/gate/nights.json');
+  const { idle } = JSON.parse(readFileSync(file, 'utf8')) as {
+    idle: { runs: { cpuUsPerOp: number; generatorUs: number }[] };
+  };
+  const generator = (cpuUsPerOp: number) => ({ generator: { ...RUN.generator, cpuUsPerOp } });
+  const nights = idle.runs.map(({ cpuUsPerOp, generatorUs }, i) => night(i + 1, cpuUsPerOp, generator(generatorUs)));
+
+  it.each([
+    [1, 'pass'],
+    [1.2, 'fail'],
+  ])('with %d times the CPU time, each of the last five must %s', (factor, verdict) => {
+    for (const [i, { cpuUsPerOp, generatorUs }] of [...idle.runs.entries()].slice(20)) {
+      expect(compareWithHistory(nights, night(i + 1, factor * cpuUsPerOp, generator(generatorUs))).verdict).toBe(
+        verdict,
+      );
+    }
+  });
+
+  it('does not correct away a machine that is much slower, or the change under test', () => {
+    expect(compareWithHistory(nights, night(26, 700, generator(600))).verdict).toBe('fail');
+    expect(compareWithHistory(nights, night(26, 460, { ...generator(395), ...ELSEWHERE }), true).verdict).toBe(
+      'inconclusive',
+    );
   });
 });
 

@@ -3,6 +3,7 @@ import { countOf, figureAt, formatInstant, formatShare, worstVerdict, type Run }
 import { median, sum } from '../../results/stats/index.ts';
 import { comparedFigures, FIGURES, runText, undecided, wrongAnswer, type Comparison, type Reason } from './compare.ts';
 import { differences, MACHINE, MACHINE_HINT, SETUP, type Conditions } from './conditions.ts';
+import { cpuUsAtSpeedOf } from './machine-speed.ts';
 import { LEAST_EARLIER, presentLevel, spreadVerdicts } from './spread.ts';
 
 /** The steps are assumed. They are larger than the smallest effects of a gate, because nothing cancels the noise between nights. */
@@ -92,14 +93,18 @@ function judgeFigures(runs: readonly Run[], newest: Run): Reason[] {
       isDelayed(run) && (run.verdict !== 'pass' || run.profile.loop === 'closed');
     const valueOf = (run: Run): number | undefined =>
       isDistorted(run) ? undefined : figureAt(run, metric.path) || undefined;
-    const earlier = presentLevel(
-      runs.flatMap((run) => valueOf(run) ?? []),
-      metric.step,
-    );
-    return { ...metric, earlier, newest: valueOf(newest), isDelayed: isDelayed(newest) };
+    const corrected = metric.path === 'server.cpuUsPerOp' ? cpuUsAtSpeedOf(newest, runs) : undefined;
+    const earlier = presentLevel(corrected ?? runs.flatMap((run) => valueOf(run) ?? []), metric.step);
+    return {
+      ...metric,
+      earlier,
+      newest: valueOf(newest),
+      isDelayed: isDelayed(newest),
+      isCorrected: corrected !== undefined,
+    };
   });
   return spreadVerdicts(metrics).map((verdict, i) => {
-    const { path, step, earlier, newest: value, isDelayed } = metrics[i]!;
+    const { path, step, earlier, newest: value, isDelayed, isCorrected } = metrics[i]!;
     const { name, format } = FIGURES.find((figure) => figure.path === path)!;
     if (isDelayed && verdict !== 'pass')
       return undecided(`${name}: the load generator was overloaded in the newest run.`);
@@ -112,7 +117,10 @@ function judgeFigures(runs: readonly Run[], newest: Run): Reason[] {
       inconclusive: `A regression of ${formatShare(step)} is neither shown nor ruled out`,
     }[verdict];
     const range = `${format(Math.min(...earlier))} to ${format(Math.max(...earlier))}`;
-    const text = `${name}: ${format(value)}; ${earlier.length} earlier runs had ${range}. ${meaning}.`;
-    return { verdict, text, change: { name, ratio: value / median(earlier) } };
+    const seen = `${name}: ${format(value)}; ${earlier.length} earlier runs had ${range}${isCorrected ? ', corrected for the speed of the machine' : ''}`;
+    // One hiccup of the machine multiplies a p99, far more often than the spread of other nights suggests.
+    if (verdict === 'fail' && path.endsWith('.p99') && newest.verdict !== 'fail')
+      return undecided(`${seen}. One hiccup can cause that: run it again, or set a limit with --slo.`);
+    return { verdict, text: `${seen}. ${meaning}.`, change: { name, ratio: value / median(earlier) } };
   });
 }
