@@ -1,7 +1,6 @@
 /**
- * Joins the compiled files of the server into one for the main thread and one for each other thread, so that a member starts
- * faster. `src/setup.mjs` runs it when the server has changed. Without the result, or if it is older than the compiled files,
- * `serve` uses those.
+ * Joins the compiled files, so that commands and members start faster: one file for the command line, and one for each thread of
+ * the server. `src/setup.mjs` runs it after a change. If the result is missing or older than the compiled files, those are used.
  */
 import { rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -30,6 +29,20 @@ const lmdbFromItsPackage = {
 };
 
 rmSync(at('bundle'), { recursive: true, force: true });
+const commandLine = await rolldown({
+  input: at('harness/cli/own-process.js'),
+  platform: 'node',
+  // yargs finds files relative to its own. The others are loaded only when needed.
+  external: ['yargs', 'vega', 'vega-lite', 'undici', 'yauzl'],
+  checks: { eval: false },
+});
+// Not minified, so that the stack traces of --debug can be read.
+await commandLine.write({
+  file: at('bundle/harness/own-process.js'),
+  codeSplitting: false,
+  comments: { jsdoc: false },
+});
+
 for (const thread of THREADS) {
   const isScript = SCRIPTS.has(thread);
   const build = await rolldown({

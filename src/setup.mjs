@@ -41,10 +41,12 @@ if (!existsSync(compiler) || (installed !== wanted && !isPrepare)) {
   run('npm', ['ci', ...here, '--no-audit', '--no-fund', '--loglevel=error']);
   writeFileSync(stamp, wanted);
 }
-run(process.execPath, [compiler, '-b', 'src']);
+// Whoever only wants to run the program need not wait for the type check. The next build or lint makes up for it.
+const isForUse = isPrepare || process.env.npm_lifecycle_event === 'start';
+run(process.execPath, [compiler, '-b', 'src', ...(isForUse ? ['--noCheck'] : [])]);
 
 const changedMs = (path) => statSync(join(root, 'dist', path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-const compiledMs = Math.max(changedMs('common.tsbuildinfo'), changedMs('server.tsbuildinfo'));
+const compiledMs = Math.max(...['common', 'server', 'harness'].map((part) => changedMs(`${part}.tsbuildinfo`)));
 if (changedMs('bundle/server/serve-process.cjs') <= compiledMs) {
   run(process.execPath, [join(root, 'src', 'bundle.mjs')]);
 }
