@@ -2,7 +2,7 @@
 //   npm run bench -- plan-order ETCD [NODES...]
 //
 // One member holds the objects of the plan, and takes its usual writes, its burst and a compaction every ten seconds. Then it is
-// defragmented. The plan is for no growth, so it has no spare room. Needs what support/slow-disk/README.md lists, and an idle machine.
+// defragmented. The plan is for no growth, so it has no spare room. Needs etcd 3.6, what support/slow-disk/README.md lists, and an idle machine.
 // Fails if a limit of etcd is missed, or the defragmentation takes more than twice the planned time.
 import process from 'node:process';
 import { realClock } from '../../dist/common/platform/clock.js';
@@ -40,7 +40,8 @@ for (const nodes of sizes.length > 0 ? sizes.map(Number) : [50, 250, 1000]) {
 }
 
 async function measure(planned, dataRoot) {
-  const flags = [`--quota-backend-bytes=${planned.quotaBytes.value}`];
+  // The ordered memory holds the database. A virtual machine may drop it from the page cache all the same.
+  const flags = [`--quota-backend-bytes=${planned.quotaBytes.value}`, '--memory-mlock'];
   const target = await startTarget({ kind: 'etcd', binary, members: 1, dataRoot, flags }, { clock });
   const control = connectControl({ ...target.connection, timeoutMs: 120_000 });
   try {

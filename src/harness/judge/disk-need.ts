@@ -42,7 +42,7 @@ const BUSY_SHARE = 0.7;
 const COPY = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 /**
  * A compaction rewrites scattered pages in batches of 1,000 revisions, however small the cluster is, and writes wait for each batch.
- * Source: test/bench/plan-order.mjs, in which 50 and 250 nodes meet etcd's limits with this.
+ * Source: test/bench/plan-order.mjs, in which 50 to 1,000 nodes meet etcd's limits with this.
  */
 const LEAST = { iops: 3000, mibPerS: 80 };
 
