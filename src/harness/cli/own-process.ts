@@ -1,6 +1,6 @@
 /** Runs the command line as a process: what a closed terminal, a closed pipe and a full disk under stdout do to it. */
 import { spawn } from 'node:child_process';
-import { closeSync, constants, fstatSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
@@ -20,7 +20,7 @@ export async function runAsProcess(commands?: readonly Command[]): Promise<void>
     if (!isUnderNohup()) hangUp.abort('SIGHUP');
   });
   const terminals = [0, 1, 2].filter(isatty);
-  if (terminals.length > 0) killAfterSecondCtrlC();
+  if (hasTerminal()) killAfterSecondCtrlC();
   // At its end Node restores the settings of a terminal, and aborts if that is gone.
   process.once('exit', () => terminals.filter((one) => !isatty(one)).forEach((one) => closeSync(one)));
   const signal = AbortSignal.any([context.signal, hangUp.signal]);
@@ -57,6 +57,16 @@ function isUnderNohup(): boolean {
   try {
     const flags = /^flags:\s*(\d+)/m.exec(readFileSync('/proc/self/fdinfo/0', 'utf8'))?.[1] ?? '0';
     return (parseInt(flags, 8) & constants.O_WRONLY) !== 0;
+  } catch {
+    return false;
+  }
+}
+
+/** Ctrl-C also reaches a program whose input and output are all redirected. */
+function hasTerminal(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', 'r'));
+    return true;
   } catch {
     return false;
   }

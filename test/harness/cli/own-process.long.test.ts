@@ -38,15 +38,18 @@ describeWithPeers(['bash'], 'the process', () => {
     expect(exitCode).toBe(1);
   });
 
-  it.runIf(hasScript)('ends at the second Ctrl-C while its main thread is blocked', async () => {
-    await execa('mkfifo', ['silent'], { cwd });
-    const terminal = shell(`script -qec 'exec ${ETCDMARK} probe --from-fio silent' /dev/null`);
-    // It opens once the program reads.
-    const pipe = await open(join(cwd, 'silent'), 'w');
-    for (let i = 0; i < 2; i++) await sleep(1_500).then(() => terminal.stdin.write('\x03'));
-    expect((await terminal).exitCode).toBe(137);
-    await pipe.close();
-  });
+  it.runIf(hasScript).each(['', '3<&0 </dev/null >log 2>&1'])(
+    'ends at the second Ctrl-C while its main thread is blocked %s',
+    async (redirections) => {
+      await execa('mkfifo', ['silent'], { cwd });
+      const terminal = shell(`script -qec 'exec ${ETCDMARK} probe --from-fio silent ${redirections}' /dev/null`);
+      // It opens once the program reads.
+      const pipe = await open(join(cwd, 'silent'), 'w');
+      for (let i = 0; i < 2; i++) await sleep(1_500).then(() => terminal.stdin.write('\x03'));
+      expect((await terminal).exitCode).toBe(137);
+      await pipe.close();
+    },
+  );
 
   it('stores the finished loads of an assessment that is interrupted between two', async () => {
     const loads = '--profile event-flood --profile lease-churn --duration 1s --rate-scale 0.1 --members 1';
