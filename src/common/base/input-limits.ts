@@ -18,6 +18,8 @@ export const INPUT_LIMITS = {
   duration: { what: 'a run, a probe or any other measurement', most: 7 * DAY_S, unit: 'seconds' },
   yamlFile: { what: 'a profile, settings or other YAML', most: MIB, unit: 'bytes' },
   depth: { what: 'nesting in YAML and JSON', most: 64, unit: 'levels' },
+  /** More than the longest run of any release has. */
+  json: { what: 'the objects and lists in one JSON file', most: 4_000_000, unit: 'entries' },
   mapping: { what: 'one mapping in YAML', most: 10_000, unit: 'keys' },
   aliases: { what: 'one anchor in YAML', most: 100, unit: 'uses' },
   profileParts: {
@@ -33,6 +35,8 @@ export const INPUT_LIMITS = {
   /** Ten times the highest rate of one generator process on a fast machine. */
   rate: { what: 'the rate of one source', most: 2_000_000, unit: 'per second' },
   storedResult: { what: 'a stored result', most: 512 * MIB, unit: 'bytes' },
+  /** A few hundred answers of etcd, or one of an apiserver with some thousand custom resources. */
+  metrics: { what: 'the used series in saved metrics, or in those of an apiserver', most: 200_000, unit: 'lines' },
   backup: { what: 'a compressed backup, when unpacked', most: 32 * GIB, unit: 'bytes' },
   textFile: { what: 'any other text file', most: 32 * MIB, unit: 'bytes' },
 } as const satisfies Record<string, InputLimit>;

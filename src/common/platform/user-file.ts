@@ -51,12 +51,15 @@ export function readUserYaml(path: string, what: string): unknown {
   return parseYaml(readUserText(path, what, INPUT_LIMITS.yamlFile), path);
 }
 
-/** A number like `20.000` stays text, for `parseQuantity` to decide. `name` stands for the text in errors. Throws UsageError. */
-export function parseYaml(written: string, name: string): unknown {
+/**
+ * A number like `20.000` stays text, for `parseQuantity` to decide. `name` stands for the text in errors, and `partLimit` holds for the
+ * entries below each top-level key. Throws UsageError.
+ */
+export function parseYaml(written: string, name: string, partLimit?: InputLimit): unknown {
   if (written.trimStart().startsWith('```')) throw new UsageError(`${name} is Markdown: remove the lines with \`\`\``);
   // Text that was copied from a page has no-break spaces where YAML needs plain ones.
   const text = written.replace(/^[ \u00a0-]*(?:[\w.-]+:[ \u00a0]+)?/gm, (start) => start.replaceAll('\u00a0', ' '));
-  assertYamlWithinLimits(text, name);
+  assertYamlWithinLimits(text, name, partLimit);
   try {
     const lineCounter = new LineCounter();
     const document = parseDocument(text, { lineCounter });
@@ -75,7 +78,7 @@ export function parseYaml(written: string, name: string): unknown {
 }
 
 /** Building a document recurses into each level, and compares each key of a mapping with all others. */
-function assertYamlWithinLimits(text: string, name: string): void {
+function assertYamlWithinLimits(text: string, name: string, partLimit: InputLimit | undefined): void {
   const parser = new Parser();
   for (const token of new Lexer().lex(text)) {
     Array.from(parser.next(token));
@@ -84,18 +87,22 @@ function assertYamlWithinLimits(text: string, name: string): void {
     const last = open.at(-1);
     const isMapping = last?.type === 'block-map' || (last?.type === 'flow-collection' && last.start.source === '{');
     if (isMapping) assertWithin(INPUT_LIMITS.mapping, last.items.length, name);
+    // The last item may be only a comment or a space.
+    if (partLimit && open[1]) assertWithin(partLimit, open[1].items.length - 1, name);
   }
 }
 
-/** For use before `JSON.parse`, which takes any depth, while the code after it recurses. Throws UsageError. */
-export function assertJsonDepth(text: string, name: string): void {
-  let [depth, isInString] = [0, false];
+/** For use before `JSON.parse`, which takes any depth, while the code after it recurses, and makes 60 bytes of a `{}`. Throws UsageError. */
+export function assertJsonWithinLimits(text: string, name: string): void {
+  let [depth, count, isInString] = [0, 0, false];
   for (let at = 0; at < text.length; at++) {
     const char = text[at];
     if (char === '"') isInString = !isInString;
     else if (isInString) at += char === '\\' ? 1 : 0;
-    else if (char === '{' || char === '[') assertWithin(INPUT_LIMITS.depth, ++depth, name);
-    else if (char === '}' || char === ']') depth--;
+    else if (char === '{' || char === '[') {
+      assertWithin(INPUT_LIMITS.depth, ++depth, name);
+      assertWithin(INPUT_LIMITS.json, ++count, name);
+    } else if (char === '}' || char === ']') depth--;
   }
 }
 

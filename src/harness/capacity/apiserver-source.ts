@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
+import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { encodingOf } from '../../common/platform/user-file.ts';
 import { getRequest } from '../cluster/http.ts';
 import { type Metrics, parseMetrics } from '../cluster/metrics/text.ts';
@@ -96,6 +97,7 @@ async function linesWith(
     const lines = (rest + decoder.decode(part, { stream: true })).split(/[\r\n]/);
     rest = lines.pop()!.slice(0, MOST_LINE_CHARACTERS);
     lines.forEach(keep);
+    assertWithin(INPUT_LIMITS.metrics, kept.length, 'it');
   }
   keep(rest);
   return Buffer.concat(kept).toString();

@@ -22,7 +22,7 @@ import { hostTree } from '../host/index.ts';
 import { installationAt, type Installation } from '../host/installation.ts';
 import type { Settings } from '../results/run/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
-import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
+import { assertJsonWithinLimits, decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import { versionAt } from './http.ts';
 import { findMetricsUrl } from './metrics/source.ts';
 
@@ -94,7 +94,11 @@ async function spawnModelled(options: SpawnOptions, text: string): Promise<Targe
 }
 
 export function readModel(text: string): DiskModel {
-  return readDiskModel(text, (path) => decodeText(readUserBytes(path)));
+  return readDiskModel(text, (path) => {
+    const json = decodeText(readUserBytes(path));
+    assertJsonWithinLimits(json, 'it');
+    return json;
+  });
 }
 
 /** A cluster that is already running. All its endpoints must answer as etcd does. */

@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
+import { INPUT_LIMITS, limitText } from '../../common/base/input-limits.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, SERVER_ID, type HistogramName } from '../cluster/metrics/names.ts';
 import { readingOf, type Reading } from '../cluster/metrics/readings.ts';
 import { parseMetrics, sumOf, type Buckets } from '../cluster/metrics/text.ts';
@@ -17,8 +18,6 @@ const NAMES = [...Object.values({ ...COUNTERS, ...GAUGES, ...HISTOGRAMS }), SERV
 /** Also after the quote mark of a mail, or the file name that grep prints. */
 const USED_LINE = new RegExp(`^(?:[>\\s\`]*|[^\\s#]+:)((?:${NAMES.join('|')})(?:_bucket|_sum|_count)?\\b.*?)\`*$`);
 const SERIES = /^(\w+(?:\{(?:\w+="(?:[^"\\]|\\.)*",? ?)*\})?)\s+(-?\d+(?:\.\d+)?(?:e[+-]?\d\d?)?)(?: \d{13})?$/i;
-/** Of those that are used: a few hundred whole answers. */
-const MOST_LINES = 200_000;
 
 interface Saved {
   readonly name: string;
@@ -89,8 +88,10 @@ async function answersIn(file: string, signal: AbortSignal): Promise<string[]> {
       if (used === undefined) continue;
       const [, series, value] = SERIES.exec(used) ?? [];
       if (series === undefined) throw damaged(file, `this line is not a name and a number: ${excerptOf(line)}`);
-      if (++count > MOST_LINES)
-        throw new UsageError(`--metrics ${file} is too long: give the first and the last answer of each member`);
+      if (++count > INPUT_LIMITS.metrics.most)
+        throw new UsageError(
+          `--metrics ${file} is too long, with over ${limitText(INPUT_LIMITS.metrics)}: give the first and the last answer of each member`,
+        );
       seen.set(series, (seen.get(series) ?? 0) + 1);
       const instance = instanceIn(series) ?? '';
       // A series that only a later answer has belongs to that one.

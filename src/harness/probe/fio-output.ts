@@ -2,6 +2,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
+import { assertJsonWithinLimits } from '../../common/platform/user-file.ts';
 import type { FioJob, FioSyncs } from '../judge/fio.ts';
 
 type Refuse = (why: string) => never;
@@ -17,7 +18,7 @@ export function parseFioOutput(output: string, name: string): FioJob[] {
   };
   const text = stripVTControlCharacters(output).replaceAll('\u00a0', ' ');
   if (text.trim() === '') refuse('is empty: see whether fio has run');
-  const ofJson = documentsIn(text, refuse).flatMap((document) => jobsOfJson(document, refuse));
+  const ofJson = documentsIn(text, name, refuse).flatMap((document) => jobsOfJson(document, refuse));
   // --output-format=normal,json prints each job twice.
   const jobs = [...ofJson, ...jobsOfText(text, refuse).filter((job) => !ofJson.some((one) => isSameJob(one, job)))];
   const failed = jobs.find(({ error }) => error !== 0);
@@ -37,7 +38,7 @@ function isSameJob(a: FioJob, b: FioJob): boolean {
 }
 
 /** The JSON objects in the text that have fields of fio. */
-function documentsIn(text: string, refuse: Refuse): unknown[] {
+function documentsIn(text: string, name: string, refuse: Refuse): unknown[] {
   const fields = /"(fio version|jobname|lat_ns)"/;
   const documents: unknown[] = [];
   const start = /\{\s*"/g;
@@ -47,8 +48,10 @@ function documentsIn(text: string, refuse: Refuse): unknown[] {
     other += text.slice(end, found.index);
     end = start.lastIndex = objectEnd(text, found.index);
     const json = text.slice(found.index, end);
+    if (!fields.test(json)) continue;
+    assertJsonWithinLimits(json, name);
     try {
-      if (fields.test(json)) documents.push(JSON.parse(json));
+      documents.push(JSON.parse(json));
     } catch {
       refuse(CUT_OFF);
     }

@@ -61,7 +61,7 @@ export function loadProfile(nameOrFile: string, size: ClusterSize = {}): Profile
 /** All mistakes of a profile, each with its line. Empty if only `loadProfile` can tell what is wrong. */
 export function mistakesIn(nameOrFile: string): readonly { readonly line: number; readonly text: string }[] {
   const written = profileText(nameOrFile);
-  const data = parseYaml(written, nameOrFile);
+  const data = parseYaml(written, nameOrFile, INPUT_LIMITS.profileParts);
   if (typeof data !== 'object' || data === null || Array.isArray(data)) return [];
   return profileMistakes(data)
     .map(({ path, text }) => ({ line: lineOf(written, path), text }))
@@ -88,5 +88,5 @@ function assertScales(profile: Profile, size: ClusterSize): void {
 }
 
 function parsedProfile(nameOrFile: string): Profile {
-  return parseProfile(parseYaml(profileText(nameOrFile), nameOrFile), nameOrFile);
+  return parseProfile(parseYaml(profileText(nameOrFile), nameOrFile, INPUT_LIMITS.profileParts), nameOrFile);
 }

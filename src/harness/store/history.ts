@@ -52,7 +52,9 @@ export async function readHistory(path: string): Promise<StoredHistory> {
   for (const { name, read } of parts) {
     try {
       const result = await read(name);
-      const dated = result.kind === 'gate' ? [result] : runsIn(result);
+      // The seconds are most of a run, and those of a year of nights would not fit into memory.
+      const dated =
+        result.kind === 'gate' ? [result] : runsIn(result).map((run) => ({ ...run, series: [], samples: [] }));
       if (dated.length === 0) problems.push(`${name} is neither a run nor a gate`);
       for (const one of dated) results.set(`${one.startedAt} ${one.kind === 'run' ? one.id : one.command}`, one);
     } catch (error) {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { errorCode, OperationError, UsageError } from '../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
-import { decodeText, assertJsonDepth } from '../../common/platform/user-file.ts';
+import { decodeText, assertJsonWithinLimits } from '../../common/platform/user-file.ts';
 import type { Result } from '../report/index.ts';
 import { parseProbe, type Run } from '../results/run/index.ts';
 import { assessmentOf, probesOf, runsIn } from './bundles.ts';
@@ -67,7 +67,7 @@ export async function readResultText(path: string): Promise<string> {
       if (!stats.isFile()) throw new UsageError(`${path} is not a file: use a run.json or its directory`);
       assertFits(stats.size, path);
       const text = decodeText(await file.readFile());
-      if (/^\s*[[{]/.test(text)) assertJsonDepth(text, path);
+      if (/^\s*[[{]/.test(text)) assertJsonWithinLimits(text, path);
       return text;
     } finally {
       await file.close();

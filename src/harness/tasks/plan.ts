@@ -2,8 +2,7 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
 import { DISK_MODELS, productOf } from '../../common/disk-models/index.ts';
-import { isModelFile, readDiskModel } from '../../common/disk-models/model-file.ts';
-import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
+import { isModelFile } from '../../common/disk-models/model-file.ts';
 import {
   COMPACT_EVERY_S,
   logEntriesOf,
@@ -14,6 +13,7 @@ import {
   type Cluster,
   type Input,
 } from '../capacity/index.ts';
+import { readModel } from '../cluster/index.ts';
 import type { ResultOf } from '../report/index.ts';
 import { formatSeconds, formatShare } from '../results/run/index.ts';
 import { commandText, type TaskContext } from './context.ts';
@@ -79,6 +79,6 @@ function targetOf(cluster: Cluster, { whatIf, ...args }: PlanArguments): Pick<Cl
 }
 
 export function candidateOf(name: string): Candidate {
-  const model = readDiskModel(name, (path) => decodeText(readUserBytes(path)));
+  const model = readModel(name);
   return isModelFile(name) ? model : { ...model, given: productOf(name).given };
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeText, parseYaml, readUserYaml } from '../../../src/common/platform/user-file.ts';
+import { assertJsonWithinLimits, decodeText, parseYaml, readUserYaml } from '../../../src/common/platform/user-file.ts';
 
 const TEXT = 'name: Zürich\nrack: 3\n';
 
@@ -29,4 +29,14 @@ describe('a file of a user', () => {
   it('is refused if a comma splits a number', () => {
     expect(() => parseYaml('a: 1\nb: { count: 20,000 }', 'x.yaml')).toThrow('a comma splits a number at line 2');
   });
+});
+
+it('counts the entries of a part before it parses the rest, but not those of deeper lists', () => {
+  const limit = { what: 'a part', most: 2, unit: 'entries' };
+  expect(parseYaml('a:\n  - [1, 2, 3, 4]\n  - 2\n  # end\n', 'x.yaml', limit)).toEqual({ a: [[1, 2, 3, 4], 2] });
+  expect(() => parseYaml('a: [1, 2, 3, 4, 5', 'x.yaml', limit)).toThrow('x.yaml is over the limit of 2 entries');
+});
+
+it('refuses a small JSON file that would fill the memory', () => {
+  expect(() => assertJsonWithinLimits(`[${'{},'.repeat(4_000_000)}0]`, 'x.json')).toThrow('x.json is over the limit');
 });

@@ -77,6 +77,13 @@ apiserver_resource_objects{group="longhorn.io",resource="nodes"} 3`;
   expect(resourceOfPath('longhorn.io/nodes')).toBe('nodes.longhorn.io');
 });
 
+it('refuses more series than the limit', async () => {
+  const file = save('m.txt', 'apiserver_storage_objects{resource="pods"} 1\n'.repeat(200_001));
+  const { exitCode, stderr } = await runCli(['plan', '--apiserver', file]);
+  expect(stderr).toMatch(/m\.txt: it is over the limit of 200,000 lines/);
+  expect(exitCode).toBe(2);
+});
+
 it('refuses a context that does not exist', async () => {
   const { exitCode, stderr } = await runCli(['plan', '--apiserver', kubeconfig]);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining('context staging-old does not exist')]);
