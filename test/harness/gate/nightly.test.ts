@@ -60,6 +60,10 @@ describe('the newest run against a history', () => {
     expect(compareWithHistory(noisy, night(21)).verdict).toBe('inconclusive');
   });
 
+  it('passes although an earlier night had a hiccup', () => {
+    expect(compareWithHistory([...NIGHTS, night(21, 100, SLOW_TAIL)], night(22)).verdict).toBe('pass');
+  });
+
   it('fails if an improvement is lost again', () => {
     const improved = NIGHTS.map((run, i) => (i < 12 ? run : night(i + 1, 60 + Math.sin(i))));
     expect(compareWithHistory(improved, night(21)).verdict).toBe('fail');

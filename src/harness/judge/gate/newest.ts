@@ -15,6 +15,8 @@ export const NIGHTLY = [
   { path: 'server.rssBytes', better: 'lower', step: 0.5 },
 ] as const;
 
+/** One hiccup of the machine multiplies it. Such a night neither widens the spread nor fails by itself. */
+const TAIL = 'total.responseMs.p99';
 /** Assumed: a month of nights; older runs add more drift than knowledge. */
 const MOST_EARLIER = 30;
 /** Assumed: random arrivals change the rate of one profile by less. */
@@ -94,7 +96,8 @@ function judgeFigures(runs: readonly Run[], newest: Run): Reason[] {
     const valueOf = (run: Run): number | undefined =>
       isDistorted(run) ? undefined : figureAt(run, metric.path) || undefined;
     const corrected = metric.path === 'server.cpuUsPerOp' ? cpuUsAtSpeedOf(newest, runs) : undefined;
-    const earlier = presentLevel(corrected ?? runs.flatMap((run) => valueOf(run) ?? []), metric.step);
+    const level = presentLevel(corrected ?? runs.flatMap((run) => valueOf(run) ?? []), metric.step);
+    const earlier = metric.path === TAIL ? level.filter((ms) => ms <= (1 + metric.step) * median(level)) : level;
     return {
       ...metric,
       earlier,
@@ -118,8 +121,7 @@ function judgeFigures(runs: readonly Run[], newest: Run): Reason[] {
     }[verdict];
     const range = `${format(Math.min(...earlier))} to ${format(Math.max(...earlier))}`;
     const seen = `${name}: ${format(value)}; ${earlier.length} earlier runs had ${range}${isCorrected ? ', corrected for the speed of the machine' : ''}`;
-    // One hiccup of the machine multiplies a p99, far more often than the spread of other nights suggests.
-    if (verdict === 'fail' && path.endsWith('.p99') && newest.verdict !== 'fail')
+    if (verdict === 'fail' && path === TAIL && newest.verdict !== 'fail')
       return undecided(`${seen}. One hiccup can cause that: run it again, or set a limit with --slo.`);
     return { verdict, text: `${seen}. ${meaning}.`, change: { name, ratio: value / median(earlier) } };
   });
