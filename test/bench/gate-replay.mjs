@@ -1,9 +1,10 @@
 // Replays gates from recorded slices, and counts false alarms and regressions that were found.
 //
-//   npm run bench -- gate-replay [gates, 1000] [pairs per gate, 30] [FILE...]
+//   npm run bench -- gate-replay [gates, 1000] [pairs per gate, 50] [FILE...]
 //
-// The files are results of `etcdmark gate --self-test N --json`; by default test/golden/gate/equal-sides.json. A gate of five minutes
-// has about 30 pairs. That file has only the metrics of writes; test/golden/gate/all-metrics.json has all, but few pairs.
+// The files are results of `etcdmark gate --self-test N --json`; by default test/golden/gate/all-metrics.json. A gate of five minutes
+// has about 50 pairs of its last undecided profile.
+// test/golden/gate/equal-sides.json has more slices, but only the metrics of writes.
 // Each replayed gate draws runs of successive pairs from them, swaps the sides at random, multiplies one figure of the candidate,
 // and judges as often as a real gate. Exits with 99 if more than 1 % of gates with equal sides fail.
 import { readFileSync } from 'node:fs';
@@ -12,8 +13,8 @@ import { seededRandom } from '../../dist/common/base/random.js';
 import { decide, dueLook } from '../../dist/harness/judge/gate/decide.js';
 import { defaultRules } from '../../dist/harness/judge/gate/metrics.js';
 
-const [gates = '1000', pairsPerGate = '30', ...given] = process.argv.slice(2);
-const files = given.length > 0 ? given : [new URL('../golden/gate/equal-sides.json', import.meta.url)];
+const [gates = '1000', pairsPerGate = '50', ...given] = process.argv.slice(2);
+const files = given.length > 0 ? given : [new URL('../golden/gate/all-metrics.json', import.meta.url)];
 const recordings = files.flatMap((file) => {
   const recorded = JSON.parse(readFileSync(file, 'utf8'));
   return recorded.documents ?? recorded;
