@@ -28,6 +28,8 @@ export function memberDisks(run: Loaded, thresholds: Thresholds = DEFAULT_THRESH
   ] as const;
   const percentiles = limited.flatMap(([metric, name, latency, limitMs]): DiskCheck[] => {
     if (!isMeasured(latency)) return [];
+    // A model slows only the WAL down. The commits go to the disk of this machine, which is not the question.
+    if (metric === DISK_METRICS.commit && run.target?.diskModel !== undefined) return [];
     const [p99, limit] = [besideLimit(latency.p99, limitMs, formatMs), `must be below ${formatMs(limitMs)}`];
     const evidence = { text: `${name} ${p99}; it ${limit}`, metric, value: latency.p99, unit: 'ms' };
     const { text, ...judged } = judgePercentile(run, latency, limitMs, thresholds);

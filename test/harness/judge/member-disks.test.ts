@@ -89,3 +89,9 @@ it('says first that a disk was simulated, and how far its model can be trusted',
   expect(runHeadline(run)).toMatch(/^On the simulated disk io2 \(a model from promises/);
   expect(JSON.stringify(run.findings)).not.toContain('valid for etcd');
 });
+
+it('does not blame a disk model for the commits on the disk below it', () => {
+  const judged = (run: Run) => run.reasons!.map(({ metric }) => metric);
+  expect(judged(on(slow, {}))).toContain('server.backendCommitMs.p99');
+  expect(judged(on(slow, { diskModel: 'gp3' }))).not.toContain('server.backendCommitMs.p99');
+});
