@@ -3,7 +3,7 @@ import { countOf } from '../../results/run/index.ts';
 import { answer, type Blocks, list, note, table } from '../blocks.ts';
 import type { ResultOf } from '../result.ts';
 import { LOAD_COLUMNS, loadCells } from './assessment.ts';
-import { byPercentile, orDash, runAgain } from './parts.ts';
+import { byPercentile, runAgain } from './parts.ts';
 import { decision, diskChoice, settingsToPaste } from './plan-order.ts';
 import { runHeadline } from './run-answer.ts';
 
@@ -11,12 +11,7 @@ export function describeDiskComparison({ verdict, disks, plan }: ResultOf<'disk-
   const passed = disks.filter((disk) => disk.verdict === 'pass').length;
   const neighbour = disks[0]?.run.target.neighbour;
   const text = `The load passed on ${passed} of ${countOf(disks.length, 'disk')}${neighbour === undefined ? '' : `, beside ${neighbour}`}.`;
-  const rows = disks.map(({ model, verdict: own, run }) => [
-    model,
-    { verdict: own },
-    ...loadCells(run),
-    orDash(run.server.backendCommitMs, 'p99'),
-  ]);
+  const rows = disks.map(({ model, verdict: own, run }) => [model, { verdict: own }, ...loadCells(run)]);
   const responses = disks.map(({ model, run }) => ({ label: model, latency: run.total.responseMs }));
   const choice = plan && decision(plan);
   return [
@@ -29,9 +24,12 @@ export function describeDiskComparison({ verdict, disks, plan }: ResultOf<'disk-
       partial: disks.some(({ run }) => run.partial),
     }),
     list(disks.map((disk) => ({ mark: disk.verdict, title: `${disk.model}:`, text: runHeadline(disk.run) }))),
-    table({ columns: ['Disk', 'Verdict', ...LOAD_COLUMNS, 'Commit p99'], rows }),
+    table({ columns: ['Disk', 'Verdict', ...LOAD_COLUMNS], rows }),
     list(disks.flatMap((disk) => (disk.note === undefined ? [] : { mark: 'warning', text: disk.note }))),
     note('p50 and p99 are response times of the bundled cluster (not etcd).'),
+    neighbour !== undefined &&
+      passed < disks.length &&
+      note('A volume for etcd alone may cost less than a faster one: run this again without --neighbour.'),
     plan && [diskChoice(plan), settingsToPaste(plan)],
     byPercentile('compare-response', 'Response time by percentile', '', responses),
     runAgain(disks[0]?.run.command, disks[0]?.run.environment),
