@@ -226,8 +226,8 @@ export function observeBackup(file: Pick<DiskFile, 'read' | 'sizeBytes'>, keyPre
     throw new OperationError(`it has no keys below ${keyPrefix}: check --etcd-prefix`);
   }
   const { retention, warnings } = retentionOf(compactedAt === 0 ? undefined : Infinity);
-  // Only kube-apiserver's interval tells how old the history is.
-  const historyS = isKubernetes ? HISTORY_S : retention.everyS;
+  // Only kube-apiserver's compactions tell how old the history is.
+  const hasRates = isKubernetes && compactedAt > 0;
   return {
     ...(!isKubernetes && { retention, warnings: [...warnings, NO_RATES] }),
     source: 'a backup of etcd',
@@ -238,9 +238,8 @@ export function observeBackup(file: Pick<DiskFile, 'read' | 'sizeBytes'>, keyPre
       name,
       count,
       valueBytes: count === 0 ? undefined : bytes / count,
-      // Without a compaction, nothing says how old the history is.
-      updatesPerS: compactedAt === 0 ? undefined : updates / historyS,
-      createsPerS: compactedAt === 0 ? undefined : creates / historyS,
+      updatesPerS: hasRates ? updates / HISTORY_S : undefined,
+      createsPerS: hasRates ? creates / HISTORY_S : undefined,
     })),
   };
 }

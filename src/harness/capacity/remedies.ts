@@ -23,7 +23,7 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
   const keptShare = Math.min(1, SHORTEST.eventTtlS / ttlS);
   const compactEveryS = Math.max(SHORTEST.compactEveryS, Math.ceil(cluster.compactEveryS / 2));
   const unless = cluster.eventTtlS === undefined ? 'if they are kept longer' : `instead of ${formatSeconds(ttlS)}`;
-  const candidates: { readonly text: string; readonly after: Cluster }[] = [
+  const candidates: { readonly text: string; readonly after: Cluster; readonly isForAnyEtcd?: true }[] = [
     {
       text: `Keep events for ${formatSeconds(SHORTEST.eventTtlS)} ${unless} (kube-apiserver --event-ttl=${SHORTEST.eventTtlS / 60}m)`,
       after: kinds((kind) =>
@@ -42,6 +42,7 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
     },
     {
       text: `Trim ${largest} by a quarter (long annotations, data that belongs elsewhere)`,
+      isForAnyEtcd: true,
       after: kinds((kind) =>
         kind.name === largest ? { ...kind, valueBytes: (read) => 0.75 * kind.valueBytes(read) } : kind,
       ),
@@ -54,7 +55,7 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
     },
   ];
   return candidates
-    .filter(({ text }) => cluster.hasKubernetes !== false || !text.includes('(kube'))
+    .filter(({ isForAnyEtcd }) => cluster.hasKubernetes !== false || isForAnyEtcd)
     .map(({ text, after }) => ({ text, savesBytes: before - bytesOf(after) }))
     .filter(({ savesBytes }) => savesBytes > Math.max(LEAST_SAVING.bytes, LEAST_SAVING.share * before));
 }

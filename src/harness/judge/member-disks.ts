@@ -69,6 +69,11 @@ export function sharedDiskText({ target }: Loaded): string | undefined {
   return `${target.members} members shared this disk, which is ${target.members} times the load of production`;
 }
 
+/** One member has no links. */
+export function aloneFlags({ target }: Loaded): string {
+  return target?.links === undefined ? '--members 1' : '--members 1 without --link-rtt-ms';
+}
+
 function percentileReason(
   run: OfMember,
   { id, verdict, valueMs, limitMs }: DiskCheck,
@@ -107,7 +112,7 @@ function doubtOf(
   const shared = sharedDiskText(run);
   // Only a probe gives reason to think that the disk is enough for one member.
   if (shared === undefined || run.disk === undefined || run.disk.verdict === 'fail') return undefined;
-  return { text: `${shared}: use --members 1.`, excuse: 'shared' };
+  return { text: `${shared}: use ${aloneFlags(run)}.`, excuse: 'shared' };
 }
 
 function doubtText(latency: Latency, limitMs: number): string {

@@ -12,7 +12,7 @@ import {
 import type { Probe, Reason, MeasuredRun, Threshold, Verdict } from '../results/run/index.ts';
 import { cpuShortage, longestWaitMs, otherPrograms } from './cpu-waits.ts';
 import { worstFirst } from './disk.ts';
-import { diskFault, memberDisks, overloadsSharedDisk, sharedDiskText } from './member-disks.ts';
+import { aloneFlags, diskFault, memberDisks, overloadsSharedDisk, sharedDiskText } from './member-disks.ts';
 import { memberReasons } from './members.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 import { unsafeVolume } from './volume.ts';
@@ -100,7 +100,7 @@ function excuseFor(run: MeasuredRun, { metric, comparison, value }: Threshold): 
   const isRate = /\.(ratePerS|completedShare|completed|skipped)$/.test(metric);
   if (latency === undefined && !isRate) return undefined;
   const isDisk = diskFault(run) !== undefined;
-  if (!isDisk && overloadsSharedDisk(run)) return `${sharedDiskText(run)}: use --members 1.`;
+  if (!isDisk && overloadsSharedDisk(run)) return `${sharedDiskText(run)}: use ${aloneFlags(run)}.`;
   const [others] = isDisk ? [] : otherPrograms(run);
   // An assessment asks about the disk, and its members share the CPUs of the test machine with the load.
   const shortage = !isDisk && run.disk && run.target.kind !== 'endpoints' && cpuShortage(run, DEFAULT_THRESHOLDS);

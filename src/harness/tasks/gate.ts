@@ -29,7 +29,6 @@ import { option, measuredSeconds, seed, text, toggle, type Values } from './opti
 import {
   assertStartable,
   forStartedMembers,
-  withoutMemberOptions,
   withSnapshot,
   type WithBackup,
 } from './started-members.ts';
@@ -87,7 +86,7 @@ export async function gateTask(given: GateArgs, context: TaskContext): Promise<G
   const unfilled = (): string => '--database-size fills a running cluster: add --allow-fill';
   const mayFill = started.length === typed.length || given.allowFill || !given.databaseBytes;
   const described = mayFill ? given : without(given, ['databaseBytes'], context, unfilled);
-  const args = forStartedMembers(withoutMemberOptions(described, unusable, context, refusal), context);
+  const args = forStartedMembers(without(described, unusable, context, refusal), context);
   const completed = (side: TargetSpec): TargetSpec =>
     side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) };
   return withSnapshot({ ...args, baseline, candidate }, started[0]?.dataRoot, context, (checked) =>
@@ -228,8 +227,9 @@ function rulesOf(
   const profiles = args.profile.length === 0 ? [] : plan.scenarios.map(({ profile }) => profile);
   rules?.((data, file) => assertRulesApply(data, file, profiles));
   const today = new Date(clock.wallMs()).toISOString().slice(0, 10);
+  const hasBackup = plan.backup !== undefined;
   const of = (metrics: readonly string[]): AcceptedRules => {
-    const own = rules?.((data, file) => parseRules(data, file, metrics)) ?? defaultRules(metrics);
+    const own = rules?.((data, file) => parseRules(data, file, metrics, hasBackup)) ?? defaultRules(metrics, hasBackup);
     return accepted?.((data, file) => acceptRegressions(own, data, file, today)) ?? { rules: own, notes: [] };
   };
   return { rulesFor: (metrics) => of(metrics).rules, notes: of([]).notes };

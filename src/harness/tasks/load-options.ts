@@ -56,7 +56,7 @@ import {
   type OptionTable,
   type Values,
 } from './options.ts';
-import { forStartedMembers, withoutMemberOptions, type WithBackup } from './started-members.ts';
+import { forStartedMembers, type WithBackup } from './started-members.ts';
 import { PEER_OPTIONS, TARGET_OPTIONS } from './target-options.ts';
 import { statedCluster, without, type YOUR_CLUSTER } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
@@ -96,7 +96,7 @@ export const LOAD_OPTIONS = {
 /** A running cluster has its own database, certificates and network. */
 export function forTarget<Arguments extends LoadArguments>(given: Arguments, context: TaskContext): Arguments {
   if (given.endpoints === undefined) return forStartedMembers(given, context);
-  const args = withoutMemberOptions(given, ['snapshot', 'tls', 'linkRttMs'], context, (flag) => {
+  const args = without(given, ['snapshot', 'tls', 'linkRttMs'], context, (flag) => {
     const instead =
       flag === '--tls' ? 'use --cacert, --cert and --key for a running cluster' : 'remove it, or --endpoints';
     return `${flag} is for members that are started for the load: ${instead}`;

@@ -51,7 +51,7 @@ export function withOneSource(args: PlanArguments, context: TaskContext): PlanAr
   // --prometheus can add to what another source shows.
   const real = flagsOf(args, 'apiserver', 'snapshot', 'endpoints');
   const [first, second] = [...(real.length > 0 ? real : flagsOf(args, 'prometheus')), ...flagsOf(args, 'run')];
-  if (second !== undefined) throw new UsageError(`${first} and ${second} cannot be combined`);
+  if (second !== undefined) throw new UsageError(`${first} and ${second} cannot be combined: remove one of them`);
   const source = first ?? (hasProfile(args) ? '--profile' : args.nodes === undefined ? undefined : '--nodes');
   if (source === undefined) {
     throw new UsageError(
@@ -68,7 +68,7 @@ export function withOneSource(args: PlanArguments, context: TaskContext): PlanAr
   // A typed size asks what the cluster would need with it.
   const names = context.presetFlags?.includes('--database-size') ? [...OF_LOAD, 'databaseBytes' as const] : OF_LOAD;
   return without(args, names, context, (flag) =>
-    flag === '--pods' ? knownText(flag) : `${first} and ${flag} cannot be combined`,
+    flag === '--pods' ? knownText(flag) : `${first} and ${flag} cannot be combined: remove ${flag}`,
   );
 }
 

@@ -161,7 +161,7 @@ export async function probeTask(
 
 function withUsableCluster(args: ProbeArguments, context: TaskContext): ProbeArguments {
   if (args.fromFio !== undefined) {
-    const refusal = (flag: string): string => `--from-fio and ${flag} cannot be combined: nothing is measured`;
+    const refusal = (flag: string): string => `--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`;
     return without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, refusal);
   }
   if (!findRecipe(args.recipe)!.options.includes('profile')) {
@@ -210,7 +210,7 @@ function assertCombination(args: ProbeArguments): void {
     '--live-etcd-at-risk': args.liveEtcdAtRisk || undefined,
   };
   for (const [flag, value] of Object.entries(measuring)) {
-    if (value !== undefined) throw new UsageError(`--from-fio and ${flag} cannot be combined: nothing is measured`);
+    if (value !== undefined) throw new UsageError(`--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`);
   }
 }
 

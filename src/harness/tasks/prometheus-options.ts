@@ -84,7 +84,7 @@ function authorizationOf(args: PrometheusArguments, { username, password }: URL)
   const inUrl = username === '' ? undefined : unescape(`${username}:${password}`);
   const { prometheusTokenFile: file, prometheusUser: user = inUrl } = args;
   if (user !== undefined) {
-    if (file !== undefined) throw new UsageError('--prometheus-token-file and a user cannot be combined');
+    if (file !== undefined) throw new UsageError('--prometheus-token-file and a user cannot be combined: remove one of them');
     if (!user.includes(':')) throw new UsageError('--prometheus-user needs a password: write NAME:PASSWORD');
     return `Basic ${Buffer.from(user).toString('base64')}`;
   }

@@ -41,7 +41,7 @@ export function assertPlace(
   others: Readonly<Record<string, string | boolean | undefined>> = {},
 ): void {
   const { hosts, kubernetes, context, kubeconfig, namespace } = args;
-  if (hosts !== undefined && kubernetes) throw new UsageError('--hosts and --kubernetes cannot be combined');
+  if (hosts !== undefined && kubernetes) throw new UsageError('--hosts and --kubernetes cannot be combined: remove one of them');
   const ofKubernetes = { '--context': context, '--kubeconfig': kubeconfig, '--namespace': namespace, ...others };
   for (const [flag, value] of Object.entries(ofKubernetes)) {
     if (value !== undefined && !kubernetes) throw new UsageError(`${flag} needs --kubernetes`);

@@ -5,7 +5,7 @@ import { settingsOf, type StartedSpec } from '../cluster/index.ts';
 import { formatMs } from '../results/run/index.ts';
 import type { TaskContext } from './context.ts';
 import type { Values } from './options.ts';
-import { MEMBER_OPTIONS } from './target-options.ts';
+import type { MEMBER_OPTIONS } from './target-options.ts';
 import { without, type ClusterArguments } from './your-cluster.ts';
 
 type MemberArguments = Values<typeof MEMBER_OPTIONS> & ClusterArguments;
@@ -13,18 +13,6 @@ type MemberArguments = Values<typeof MEMBER_OPTIONS> & ClusterArguments;
 /** The backup of --snapshot, once it is checked. `databaseBytes` is then its size. */
 export interface WithBackup {
   readonly backup?: Backup | undefined;
-}
-
-/** For a running cluster. As in `without`, what `etcdmark.yaml` sets is left out, and what was typed is refused. */
-export function withoutMemberOptions<Arguments extends MemberArguments>(
-  args: Arguments,
-  names: readonly (keyof typeof MEMBER_OPTIONS)[],
-  { presetFlags = [] }: TaskContext,
-  refusal: (flag: string) => string,
-): Arguments {
-  const typed = names.find((name) => args[name] && !presetFlags.includes(MEMBER_OPTIONS[name].flag));
-  if (typed !== undefined) throw new UsageError(refusal(MEMBER_OPTIONS[typed].flag));
-  return { ...args, ...Object.fromEntries(names.map((name) => [name, MEMBER_OPTIONS[name].read([])])) };
 }
 
 /** A backup has its own size, and links their own round trip. */
@@ -36,7 +24,7 @@ export function forStartedMembers<Arguments extends MemberArguments>(
   const isSizeTyped = given.databaseBytes !== undefined && !presetFlags.includes('--database-size');
   let args = isSizeTyped && presetFlags.includes('--snapshot') ? { ...given, snapshot: undefined } : given;
   if (args.snapshot !== undefined) {
-    const refusal = '--database-size and --snapshot cannot be combined: the backup has its own size';
+    const refusal = '--database-size and --snapshot cannot be combined: remove --database-size, because the backup has its own size';
     args = without(args, ['databaseBytes'], context, () => refusal);
   }
   if (!args.linkRttMs) return args;

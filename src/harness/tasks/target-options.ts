@@ -99,7 +99,7 @@ export const TARGET_OPTIONS = grouped('Target (default: a bundled cluster that i
 export function targetSpec(args: Values<typeof TARGET_OPTIONS>, { env }: TaskContext): TargetSpec {
   const { etcd, endpoints, members, dataRoot, diskModel, etcdFlag } = args;
   if (etcd !== undefined && endpoints !== undefined) {
-    throw new UsageError('--etcd and --endpoints cannot be combined');
+    throw new UsageError('--etcd and --endpoints cannot be combined: remove one of them');
   }
   if (diskModel !== undefined && (etcd !== undefined || endpoints !== undefined)) {
     throw new UsageError('--disk-model needs the bundled cluster: remove --etcd and --endpoints');
@@ -107,7 +107,7 @@ export function targetSpec(args: Values<typeof TARGET_OPTIONS>, { env }: TaskCon
   if (endpoints !== undefined) {
     const ofStarted = { '--members': members, '--data-root': dataRoot, '--etcd-flag': etcdFlag[0] };
     for (const [flag, value] of Object.entries(ofStarted)) {
-      if (value !== undefined) throw new UsageError(`${flag} and --endpoints cannot be combined`);
+      if (value !== undefined) throw new UsageError(`${flag} and --endpoints cannot be combined: remove ${flag}`);
     }
     return { kind: 'endpoints', connection: controlOptions(connectionSettings(args, env)) };
   }
@@ -191,9 +191,9 @@ export async function peerFacts(
   { clock, signal }: TaskContext,
 ): Promise<Facts> {
   if (peerRttMs !== undefined && addresses.length > 0) {
-    throw new UsageError('--peer-rtt-ms and --peer cannot be combined');
+    throw new UsageError('--peer-rtt-ms and --peer cannot be combined: remove one of them');
   }
-  if (linkRttMs && addresses.length > 0) throw new UsageError('--link-rtt-ms and --peer cannot be combined');
+  if (linkRttMs && addresses.length > 0) throw new UsageError('--link-rtt-ms and --peer cannot be combined: remove one of them');
   if (linkRttMs) return { peerRtt: { meanMs: linkRttMs, source: 'flag' } };
   if (peerRttMs !== undefined) return { peerRtt: { meanMs: peerRttMs, source: 'flag' } };
   if (addresses.length === 0) return {};

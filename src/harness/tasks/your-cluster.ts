@@ -8,7 +8,7 @@ import { type Profile, writeChains } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
 import { pairs } from './label-option.ts';
 import { bytes, grouped, listOption, option, text, wholeNumber, type Values } from './options.ts';
-import { PEER_OPTIONS } from './target-options.ts';
+import { MEMBER_OPTIONS, PEER_OPTIONS } from './target-options.ts';
 
 export const objectCount = wholeNumber(1, 10_000_000);
 
@@ -33,6 +33,8 @@ export type ClusterArguments = Values<typeof YOUR_CLUSTER>;
 type Name = keyof ClusterArguments;
 type Context = Pick<TaskContext, 'presetFlags' | 'progress'>;
 
+const SHARED = { ...YOUR_CLUSTER, ...MEMBER_OPTIONS };
+
 /** The options that make the load. */
 export const OF_LOAD: readonly Name[] = ['profile', 'set', 'nodes', 'pods'];
 
@@ -49,19 +51,16 @@ export function withDefaults(defaults: Partial<Record<Name, string>>): typeof YO
  * The arguments without options that this job cannot use. What `etcdmark.yaml` or a variable sets is for all jobs, so it is left out.
  * What was typed is refused with the text of `refusal`.
  */
-export function without<Arguments extends ClusterArguments>(
+export function without<Arguments extends Partial<Values<typeof SHARED>>>(
   args: Arguments,
-  names: readonly Name[],
+  names: readonly (keyof typeof SHARED)[],
   { presetFlags = [] }: Context,
   refusal: (flag: string) => string,
 ): Arguments {
-  const [typed] = givenFlags(args, names).filter((flag) => !presetFlags.includes(flag));
+  const given = names.filter((name) => [args[name] ?? []].flat().some((value) => value !== false));
+  const typed = given.map((name) => SHARED[name].flag).find((flag) => !presetFlags.includes(flag));
   if (typed !== undefined) throw new UsageError(refusal(typed));
-  return { ...args, ...Object.fromEntries(names.map((name) => [name, YOUR_CLUSTER[name].read([])])) };
-}
-
-export function givenFlags(args: ClusterArguments, names: readonly Name[]): string[] {
-  return names.filter((name) => [args[name] ?? []].flat().length > 0).map((name) => YOUR_CLUSTER[name].flag);
+  return { ...args, ...Object.fromEntries(names.map((name) => [name, SHARED[name].read([])])) };
 }
 
 /** The names or files of the loads: those given, or the shipped ones that have the parameters, or that of the size. Empty if nothing tells. */
@@ -91,8 +90,7 @@ function parametersFor(
   }
   const known = names.flatMap(parameterNames);
   const others = set.flatMap(([name]) => (known.includes(name) ? [] : name));
-  if (others.length > 0)
-    progress.note(`Not used, because ${names.join(', ')} has no such parameter: ${others.join(', ')}`);
+  if (others.length > 0) progress.note(`--set ${others.join(', ')} is left out: ${names.join(', ')} has no such parameter.`);
   return Object.fromEntries(set.filter(([name]) => known.includes(name)));
 }
 

@@ -102,6 +102,6 @@ it.each([
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
 });
 
-it('takes the --nodes of fleet for a selector unless it is a number', async () => {
-  expect((await runCli(['fleet', 'probe', '--kubernetes', '--print-yaml', '--nodes=role=etcd'])).exitCode).toBe(0);
+it.each(['role=etcd', '3scale.net/etcd', '3d'])('takes --nodes %s of fleet for a selector', async (label) => {
+  expect((await runCli(['fleet', 'probe', '--kubernetes', '--print-yaml', `--nodes=${label}`])).exitCode).toBe(0);
 });

@@ -121,3 +121,10 @@ describe('accepted regressions', () => {
     expect(() => parse({ reason: '' })).toThrow('accepted.0.reason');
   });
 });
+
+it('asks for 10% of a time on a backup, but keeps the limits of counts and those of the rules', () => {
+  const metrics = ['syncsPerWrite', 'cpuMsPerWrite', 'writeP50Ms'];
+  const file = { schemaVersion: 1, metrics: { writeP50Ms: { smallestEffect: '3%' } } };
+  expect(defaultRules(metrics, true).map((rule) => rule.smallestEffect)).toEqual([0.02, 0.1, 0.1]);
+  expect(parseRules(file, 'rules.yaml', metrics, true).map((rule) => rule.smallestEffect)).toEqual([0.02, 0.1, 0.03]);
+});

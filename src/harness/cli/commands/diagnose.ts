@@ -34,7 +34,7 @@ export const diagnoseCommand = defineCommand({
       since,
       until,
     })) {
-      if (args.watch && value) throw new UsageError(`--watch and --${name} cannot be combined`);
+      if (args.watch && value) throw new UsageError(`--watch and --${name} cannot be combined: remove one of them`);
     }
     // A member on this machine would wait for a processor while its metrics are read.
     context.lowerPriority?.();

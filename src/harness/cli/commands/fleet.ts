@@ -67,7 +67,7 @@ const OPTIONS = {
   nodes: {
     ...PROBED_CLUSTER.nodes,
     read: (texts: readonly string[]) =>
-      /^\s*\d[^=]*$/.test(texts[0] ?? '0') ? PROBED_CLUSTER.nodes.read(texts) : texts[0],
+      /^\s*[\d.,_' ]+k?\s*$/i.test(texts[0] ?? '0') ? PROBED_CLUSTER.nodes.read(texts) : texts[0],
   },
   budget: option(
     '--budget',

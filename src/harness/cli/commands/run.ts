@@ -5,9 +5,10 @@ import { fullVolumeText } from '../../results/run/index.ts';
 import { runsIn } from '../../store/bundles.ts';
 import { writeComparisonPage, writeRunDirectory } from '../../store/run-directory.ts';
 import { compareDisks } from '../../tasks/disk-comparison.ts';
-import { assertSpaceLasted } from '../../tasks/load-options.ts';
+import { assertSpaceLasted, forTarget } from '../../tasks/load-options.ts';
 import { toggle } from '../../tasks/options.ts';
 import { loadOf, RUN_OPTIONS, runTask } from '../../tasks/run.ts';
+import { withSnapshot } from '../../tasks/started-members.ts';
 import { withCompaction } from '../../runner/index.ts';
 import { dryRun } from '../../workload/index.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
@@ -31,7 +32,10 @@ export const runCommand = defineCommand({
   run: async (args, context) => {
     const { stdout, signal, log } = context;
     if (args.dryRun) {
-      const plan = dryRun({ ...args, profile: withCompaction(loadOf(args, context).profile, args.databaseBytes ?? 0) });
+      const { profile } = loadOf(args, context);
+      const plan = await withSnapshot(forTarget(args, context), args.dataRoot, context, ({ databaseBytes = 0 }) =>
+        Promise.resolve(dryRun({ ...args, profile: withCompaction(profile, databaseBytes) })),
+      );
       await print({ schemaVersion: 1, kind: 'dry-run', ...plan }, args, context);
       return EXIT.done;
     }

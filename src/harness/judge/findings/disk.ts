@@ -11,7 +11,7 @@ import {
 import { changePoints, median } from '../../results/stats/index.ts';
 import { diskIsSlow, takenByOthers } from '../bottleneck.ts';
 import { type Case, diskFigure, longestSync } from '../evidence.ts';
-import { DISK_METRICS, diskFault, memberDisks, sharedDiskText } from '../member-disks.ts';
+import { aloneFlags, DISK_METRICS, diskFault, memberDisks, sharedDiskText } from '../member-disks.ts';
 import { unplannedElections } from '../members.ts';
 import { judgeStalls } from '../stalls.ts';
 import { timeouts } from '../timeouts.ts';
@@ -95,7 +95,6 @@ export const DISK_RULES: readonly FindingRule[] = [
     limit: 'walFsyncHealthyP99',
     severity: 'unknown',
     title: 'One member alone may be fast enough on this disk',
-    next: 'Run this again with --members 1.',
     check({ run, thresholds }) {
       const shared = sharedDiskText(run);
       const missed = memberDisks(run, thresholds).find(
@@ -103,7 +102,7 @@ export const DISK_RULES: readonly FindingRule[] = [
       );
       if (shared === undefined || run.disk?.verdict === 'fail' || missed?.metric === DISK_METRICS.stall)
         return undefined;
-      return missed && { text: `${shared}.`, because: [missed.evidence] };
+      return missed && { text: `${shared}.`, because: [missed.evidence], next: `Run this again with ${aloneFlags(run)}.` };
     },
   },
   {

@@ -94,9 +94,19 @@ export interface Rule {
   readonly action: 'fail' | 'warn';
 }
 
-export function defaultRules(metrics: readonly MetricName[] = METRIC_NAMES): Rule[] {
+/**
+ * Each pair restores the backup, which leaves too few of them for a few percent of a time. Source: in the 22 pairs of five minutes, the
+ * intervals of these three were 3 to 6 % wide.
+ */
+const ON_BACKUP = { metrics: ['cpuMsPerWrite', 'writeP50Ms', 'maxRatePerS'], smallestEffect: 0.1 };
+
+export function defaultEffectOf(metric: MetricName, hasBackup = false): number {
+  return hasBackup && ON_BACKUP.metrics.includes(metric) ? ON_BACKUP.smallestEffect : metricOf(metric).smallestEffect;
+}
+
+export function defaultRules(metrics: readonly MetricName[] = METRIC_NAMES, hasBackup = false): Rule[] {
   return metrics.flatMap((metric) => {
-    const { smallestEffect, action } = metricOf(metric);
-    return action === 'off' ? [] : [{ metric, smallestEffect, action }];
+    const { action } = metricOf(metric);
+    return action === 'off' ? [] : [{ metric, smallestEffect: defaultEffectOf(metric, hasBackup), action }];
   });
 }

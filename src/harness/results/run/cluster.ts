@@ -1,5 +1,6 @@
 /** The user's cluster, for which an answer holds. */
 import { z } from 'zod';
+import { definedOf } from '../../../common/base/defined.ts';
 import { shellWord } from '../../../common/base/shell.ts';
 import { countOf, formatBytes, formatMs } from './figures.ts';
 import { storedObject } from './stored-object.ts';
@@ -22,9 +23,9 @@ export type StatedCluster = z.infer<typeof StatedClusterSchema>;
 /** The field of a result. The leader answers a write when a follower has synced it. Source: etcd documentation, "Performance". */
 export function clusterField(stated: StatedCluster = {}, syncMs?: number | null): { cluster?: StatedCluster } {
   const { peerRttMs } = stated;
-  const cluster = { ...stated, leastWriteMs: peerRttMs === undefined ? undefined : peerRttMs + (syncMs ?? 0) };
-  const known = Object.entries(cluster).filter(([, value]) => value !== undefined);
-  return known.length === 0 ? {} : { cluster: Object.fromEntries(known) };
+  const leastWriteMs = peerRttMs === undefined ? undefined : peerRttMs + (syncMs ?? 0);
+  const cluster = definedOf({ ...stated, leastWriteMs });
+  return Object.keys(cluster).length === 0 ? {} : { cluster };
 }
 
 /** `300 nodes, 9,000 pods, a database of 4 GiB, jobs=500`. Undefined if none of these was stated. */
