@@ -1,9 +1,19 @@
 /** The public API, which docs/api.md describes. What is exported here must work in every later release. */
 /// <reference types="node" preserve="true" />
-import type { Diagnosis } from './judge/diagnosis/document.ts';
-import { worstProbe } from './judge/index.ts';
-import type { ResultOf } from './report/index.ts';
+import type { Diagnosis } from './judge/diagnosis/schema.ts';
+import { UsageError } from '../common/base/errors.ts';
+import { planSettingsText } from './capacity/index.ts';
+import { SETTING_FORMATS, worstProbe, type SettingFormat } from './judge/index.ts';
+import {
+  answered,
+  render as renderOne,
+  type Format,
+  type RenderOptions,
+  type Result,
+  type ResultOf,
+} from './report/index.ts';
 import type { Probe, Run } from './results/run/index.ts';
+import { combined } from './store/bundles.ts';
 import { writeAssessmentDirectory, writeRunDirectory } from './store/run-directory.ts';
 import type {
   AssessOptions,
@@ -26,12 +36,7 @@ import { PROBE_OPTIONS, probeTask } from './tasks/probe.ts';
 import { RUN_OPTIONS, runTask } from './tasks/run.ts';
 
 export { OperationError, UsageError } from '../common/base/errors.ts';
-export {
-  render,
-  type RenderOptions,
-  type Format as ReportFormat,
-  type Result as EtcdmarkResult,
-} from './report/index.ts';
+export { type RenderOptions, type Format as ReportFormat, type Result as EtcdmarkResult } from './report/index.ts';
 export type { Verdict } from './results/run/index.ts';
 export { readResult } from './store/read-result.ts';
 export type * from './tasks/api-options.ts';
@@ -59,7 +64,7 @@ export function run(options: RunOptions | Omit<RunOptions, 'profile'>): Promise<
     const result = await runTask({ ...args, output }, context);
     if (output !== undefined) await writeRunDirectory(result, { root: output });
     assertSpaceLasted([result]);
-    return result;
+    return answered(result);
   });
 }
 
@@ -70,23 +75,36 @@ export function assess(options: AssessOptions = {}): Promise<AssessResult> {
     const result = await assessTask({ ...args, output }, context);
     if (output !== undefined) await writeAssessmentDirectory(result, output);
     assertSpaceLasted(result.runs);
-    return result;
+    return answered(result);
   });
 }
 
 /** Decides whether a candidate is worse than a baseline, measured alternately on this machine. */
 export function gate(options: GateOptions): Promise<GateResult> {
-  return callTask('gate', GATE_OPTIONS, options, gateTask);
+  return callTask('gate', GATE_OPTIONS, options, gateTask).then(answered);
 }
 
 /** Computes the database, memory and disk that etcd needs for a cluster. */
 export function plan(options: PlanOptions): Promise<PlanResult> {
-  return callTask('plan', PLAN_OPTIONS, options, planTask);
+  return callTask('plan', PLAN_OPTIONS, options, planTask).then(answered);
 }
 
 /** Finds out why a running etcd is slow or changes its leader. Only reads. */
 export function diagnose(options: DiagnoseOptions = {}): Promise<DiagnoseResult> {
-  return callTask('diagnose', DIAGNOSE_OPTIONS, options, diagnoseTask);
+  return callTask('diagnose', DIAGNOSE_OPTIONS, options, diagnoseTask).then(answered);
+}
+
+/** The report about a result, or about several probes or runs side by side. A plan also gives its settings in the form of a distribution. */
+export async function render(
+  result: Result | readonly Result[],
+  format: Format | SettingFormat,
+  options?: RenderOptions,
+): Promise<string> {
+  const one = Array.isArray(result) ? combined(result) : (result as Result);
+  const settings = SETTING_FORMATS.find((name) => name === format);
+  if (settings === undefined) return renderOne(one, format as Format, options);
+  if (one.kind !== 'plan') throw new UsageError(`the format ${format} is for a plan: use text, markdown or html`);
+  return planSettingsText(one, settings);
 }
 
 /** Starts bundled members on this machine. They run until `stop` is called or the signal aborts. */

@@ -1,85 +1,75 @@
-// Runs a real etcd on a volume that has only the IOPS and the throughput that a plan orders.
-//   npm run bench -- plan-order ETCD [NODES...]
+// Accepts volumes against plans, with a real etcd as the judge.
 //
-// One member holds the objects of the plan, and takes its usual writes, its burst and a compaction every ten seconds. Then it is
-// defragmented. The plan is for no growth, so it has no spare room. Needs etcd 3.6, what support/slow-disk/README.md lists, and an idle machine.
-// Fails if a limit of etcd is missed, or the defragmentation takes more than twice the planned time.
+//   npm run bench -- plan-order [--nodes 1,50,300] [--only probe,etcd,halves]
+//
+// probe: a volume that is limited to the recommendation must pass `probe --plan`, and `plan --disk` must agree with it.
+// etcd: one member with an aged database of the planned size must meet its limits there for five minutes, with a burst in each and one compaction.
+// halves: with half the minimum of size, IOPS or throughput, the probe must fail and name that one.
+// Needs `npm run peers` (or ETCD=path), what support/slow-disk/README.md lists, and an idle machine.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import process from 'node:process';
-import { realClock } from '../../dist/common/platform/clock.js';
-import { connectControl } from '../../dist/harness/cluster/control/index.js';
-import { startTarget } from '../../dist/harness/cluster/index.js';
-import { plan } from '../../dist/harness/index.js';
-import { formatBytes, formatMs } from '../../dist/harness/results/run/index.js';
-import { runProfile } from '../../dist/harness/runner/run-profile.js';
-import { parseProfile } from '../../dist/harness/workload/index.js';
+import { parseArgs } from 'node:util';
+import { plannedNeeds } from '../../dist/harness/capacity/index.js';
+import { ETCD, etcdmark, scratch } from './support/etcdmark.mjs';
+import { savedProfile } from './support/planned-profile.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
 
-const clock = realClock();
-const [binary = 'etcd', ...sizes] = process.argv.slice(2);
+const { values: args } = parseArgs({
+  options: { nodes: { type: 'string', default: '1,50,300' }, only: { type: 'string', default: 'probe,etcd,halves' } },
+});
+const PLAN = join(scratch, 'plan.json');
+const LIMITS_MS = [10, 25, 150];
 
-for (const nodes of sizes.length > 0 ? sizes.map(Number) : [50, 250, 1000]) {
-  // With no disk to recommend, the times of the plan are those of the bare order.
-  const planned = await plan({ nodes, months: 0, compactionInterval: '10s', disk: 'hdd' });
-  const { iops, mibPerS, defragmentS } = planned.order;
-  const { server, total, defragmentMs } = await withSlowVolume(
-    { SYNC_MS: 0.3, IOPS: iops, MIB_PER_S: mibPerS },
-    (path) => measure(planned, path),
-  );
-  const figures = [
-    ['WAL fsync p99', server.walFsyncMs.p99, 10],
-    ['commit p99', server.backendCommitMs.p99, 25],
-    ['response p99', total.responseMs.p99, 150],
-    ['defragmentation', defragmentMs, 2000 * defragmentS.value],
-  ];
-  console.log(
-    `${nodes} nodes, ${iops} IOPS, ${mibPerS} MiB/s, ${formatBytes(server.dbSizeBytes)}, ${total.errors} errors`,
-  );
-  for (const [name, ms, limitMs] of figures)
-    console.log(`  ${ms < limitMs ? '✓' : '✗'} ${name} ${formatMs(ms)}, limit ${formatMs(limitMs)}`);
-  if (total.errors > 0 || !figures.every(([, ms, limitMs]) => ms < limitMs)) process.exitCode = 1;
+function report(isRight, text) {
+  console.log(`  ${isRight ? '✓' : '✗'} ${text}`);
+  if (!isRight) process.exitCode = 1;
 }
 
-async function measure(planned, dataRoot) {
-  // The ordered memory holds the database. A virtual machine may drop it from the page cache all the same.
-  const flags = [`--quota-backend-bytes=${planned.quotaBytes.value}`, '--memory-mlock'];
-  const target = await startTarget({ kind: 'etcd', binary, members: 1, dataRoot, flags }, { clock });
-  const control = connectControl({ ...target.connection, timeoutMs: 120_000 });
-  try {
-    const run = await runProfile({
-      profile: profileOf(planned),
-      target,
-      clock,
-      seed: 1,
-      client: 'lean',
-      leaveKeys: true,
-    });
-    if (!run.operations.compact?.completed) throw new Error('the load ended before a compaction');
-    const startMs = clock.nowMs();
-    await control.defragment({});
-    return { ...run, defragmentMs: clock.nowMs() - startMs };
-  } finally {
-    control.close();
-    await target.stop();
-  }
-}
+const onVolume = ({ sizeBytes, iops, mibPerS }, use) =>
+  withSlowVolume({ SYNC_MS: 0.2, IOPS: iops, MIB_PER_S: mibPerS, SIZE: `${Math.floor(sizeBytes / 2 ** 20)}M` }, use);
+const p99s = (latencies) => latencies.map(({ p99 }) => p99.toFixed(1)).join(' / ');
 
-function profileOf({ kinds, order, writesPerS }) {
-  const objects = {};
-  const sources = [
-    { name: 'compactor', model: 'compact', pace: 'steady', arrivals: { kind: 'constant', rate: '6/min' } },
-  ];
-  for (const kind of kinds) {
-    const [name, count] = [kind.name.split(' ')[0], Math.ceil(kind.count)];
-    objects[name] = { resource: name, count, preload: count, size: `${kind.valueBytes}B`, entropy: 0.35 };
-    const arrivals = { kind: 'poisson', rate: `${kind.writesPerS.toFixed(4)}/s` };
-    if (kind.writesPerS > 0) sources.push({ name, model: 'update', object: name, pick: 'uniform', arrivals });
-  }
-  const phases = [
-    { name: 'usual', kind: 'hold', duration: '6s' },
-    { name: 'burst', kind: 'burst', duration: '15s', level: order.burstWritesPerS / writesPerS.value },
-  ];
-  return parseProfile(
-    { schemaVersion: 1, name: 'order', description: 'The load of a plan', warmup: '3s', phases, objects, sources },
-    'order',
-  );
+const TRIALS = {
+  async probe({ nodes, recommended }) {
+    const model = join(scratch, `${nodes}.json`);
+    const probe = await onVolume(recommended, (path) => etcdmark('probe', path, '--plan', PLAN, '--save-model', model));
+    const { verdict, reason, walFsyncMs, backendCommitMs, traits, durationS } = probe;
+    const speed = `${Math.round(traits.iops)} IOPS, ${Math.round(traits.bytesPerS / 2 ** 20)} MiB/s`;
+    report(verdict === 'pass', `probe: ${verdict} (${reason}) after ${Math.round(durationS)} s, WAL / commit ${p99s([walFsyncMs, backendCommitMs])} ms, ${speed}`);
+    const { disks } = await etcdmark('plan', '--nodes', nodes, '--disk', model);
+    report(disks[0].verdict === verdict, `plan --disk: ${disks[0].verdict}`);
+  },
+  async etcd({ plan, recommended }) {
+    const { writesPerS, burstWritesPerS, burstWalBytesPerS, databaseBytes } = plannedNeeds(plan);
+    // The compaction begins at 75 s, in a burst.
+    const phases = [0, 1, 2, 3, 4].flatMap((i) => [
+      { name: `before-${i}`, kind: 'hold', duration: '10s' },
+      { name: `burst-${i}`, kind: 'burst', duration: '10s', level: burstWritesPerS / writesPerS },
+      { name: `after-${i}`, kind: 'hold', duration: '40s' },
+    ]);
+    const profile = savedProfile({ writesPerS, valueBytes: burstWalBytesPerS / burstWritesPerS, phases });
+    // The planned memory holds the database. A virtual machine may drop it from the page cache all the same.
+    const member = ['--etcd', ETCD, '--members', '1', '--etcd-flag=--memory-mlock', '--database-size', `${Math.ceil(databaseBytes)}B`];
+    const { server, total } = await onVolume(recommended, (path) => etcdmark('run', profile, ...member, '--data-root', path));
+    const latencies = [server.walFsyncMs, server.backendCommitMs, total.responseMs];
+    const isMet = total.errors === 0 && latencies.every(({ p99 }, i) => p99 < LIMITS_MS[i]);
+    report(isMet, `etcd: WAL / commit / response ${p99s(latencies)} ms, ${total.errors} errors`);
+  },
+  async halves({ plan, recommended }) {
+    for (const [key, id] of Object.entries({ sizeBytes: 'size', iops: 'iops', mibPerS: 'throughput' })) {
+      const volume = { ...recommended, [key]: plan.order.minimum[key] / 2 };
+      const { verdict, reason } = await onVolume(volume, (path) => etcdmark('probe', path, '--plan', PLAN, '--duration', '10s'));
+      report(verdict === 'fail' && reason === id, `half the ${id}: ${verdict} (${reason})`);
+    }
+  },
+};
+
+for (const nodes of args.nodes.split(',')) {
+  const plan = await etcdmark('plan', '--nodes', nodes);
+  writeFileSync(PLAN, JSON.stringify(plan));
+  const { iops, mibPerS, minimum } = plan.order;
+  console.log(`${nodes} nodes: ${iops} IOPS and ${mibPerS} MiB/s; minimum ${minimum.iops} and ${minimum.mibPerS}`);
+  const recommended = { sizeBytes: plan.diskSizeBytes, iops, mibPerS };
+  for (const trial of args.only.split(',')) await TRIALS[trial]({ nodes, plan, recommended });
 }

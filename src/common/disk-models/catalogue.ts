@@ -17,6 +17,11 @@ const MIB = 1 << 20;
 /** The note of a model whose latencies come from the provider's promise. */
 const PROMISE = 'latencies are assumed from what the provider promises: probe the volume';
 
+/** A name for many products says nothing certain about one of them. */
+function ofClass(spread = 'products of this class differ'): Pick<DiskModel, 'objection'> {
+  return { objection: { verdict: 'inconclusive', text: `${spread}: probe the one that you get` } };
+}
+
 /** Device writes per fdatasync of a growing file, counted on gp2 (GP_MEASURED). */
 const WRITES_PER_SYNC = 2.13;
 
@@ -87,6 +92,7 @@ function provisioned(kind: 'io1' | 'io2', iops: number): DiskModel {
 }
 
 const INSTANCE_STORE: DiskModel = {
+  ...ofClass(),
   name: 'instance-nvme',
   title: 'Instance store or Local SSD (NVMe)',
   asOf: READ,
@@ -131,6 +137,8 @@ function persistentDisk(name: string, title: string, writesPerS: number, bytesPe
   };
 }
 
+const PREMIUM_LATENCY = lognormal(4000, 0.45, 0.002, 20, 60);
+
 interface PremiumSize {
   readonly name: string;
   readonly baseline: number;
@@ -147,7 +155,7 @@ function azurePremium({ name, baseline, megabytesPerS }: PremiumSize): DiskModel
     asOf: '2019-10',
     sources: [AZURE_PREMIUM, AZURE_TYPES],
     bytesPerS: 170e6,
-    latency: lognormal(4000, 0.45, 0.002, 20, 60),
+    latency: PREMIUM_LATENCY,
     limits: [
       { unit: 'writes', baselinePerS: baseline, burstPerS: 3500, credits: (3500 - baseline) * burstS },
       {
@@ -184,6 +192,12 @@ const AZURE_MODELS: readonly DiskModel[] = [
     { name: 'p20', baseline: 2300, megabytesPerS: 150 },
   ].map(azurePremium),
   {
+    ...persistentDisk('azure-p30', 'Azure Premium SSD P30', 5000, 200e6),
+    sources: [AZURE_PREMIUM, AZURE_TYPES],
+    asOf: '2019-10',
+    latency: PREMIUM_LATENCY,
+  },
+  {
     ...persistentDisk('azure-premium-v2', 'Azure Premium SSD v2, 3,000 IOPS', 3000, 125e6),
     sources: [AZURE_TYPES],
     asOf: '2025-11',
@@ -204,6 +218,7 @@ const local = { asOf: '2026-01', writesPerSync: WRITES_PER_SYNC, limits: [] } as
 const LOCAL_MODELS: readonly DiskModel[] = [
   {
     ...local,
+    ...ofClass(),
     name: 'nvme-plp',
     title: 'Enterprise NVMe with power-loss protection',
     sources: ['Small Datum, 2026-01: http://smalldatum.blogspot.com/2026/01/ssds-power-loss-protection-and-fsync.html'],
@@ -213,12 +228,12 @@ const LOCAL_MODELS: readonly DiskModel[] = [
   },
   {
     ...local,
+    ...ofClass('the published fsync p99 of such drives runs from 0.24 to 11.7 ms, and they lack power-loss protection'),
     name: 'nvme-consumer',
     title: 'Consumer NVMe without power-loss protection',
     asOf: '2025-05',
     sources: ['Tanel Poder, 2025-05: https://tanelpoder.com/posts/using-pg-test-fsync-for-testing-low-latency-writes'],
     confidence: 'medium',
-    note: 'products differ by a factor of ten: 0.5 to 5 ms',
     bytesPerS: 500e6,
     latency: lognormal(1700, 0.5, 0.001, 20, 100),
   },
@@ -322,6 +337,7 @@ const SIZES_GIB = new Map(
     'azure-p10': 128,
     'azure-p15': 256,
     'azure-p20': 512,
+    'azure-p30': 1024,
     'azure-standard-ssd': 128,
     'pd-standard': 100,
   }),

@@ -8,7 +8,8 @@
  */
 export { flatLimit, type DiskModel, type LatencyModel, type LimitModel, type QuantilePoint } from './model.ts';
 export { DISK_MODELS, findDiskModel, isUnlisted, productOf } from './catalogue.ts';
-export { LIST_PRICES, pricePerMonth, sizedVolume, type PriceList, type Volume } from './volume-types.ts';
+export { machinesFor, PROVIDER_NAMES, providerOf, PROVIDERS, type Machine, type ProviderName } from './providers.ts';
+export { pricePerMonth, sizedVolume, type PriceList, type Volume } from './volume-types.ts';
 export { modelledVolume, modelQuantileMs, type ModelledVolume } from './modelled-volume.ts';
 export { modelledDisk, type ModelledDisk, type ModelledDiskOptions } from './modelled-disk.ts';
 export { parseModel, serializeModel } from './model-file.ts';

@@ -46,6 +46,10 @@ const ModelFileSchema = z.strictObject({
   objection: z
     .strictObject({ verdict: z.enum(['fail', 'inconclusive']), text: z.string(), profile: z.string().optional() })
     .optional(),
+  volume: z
+    .strictObject({ sizeBytes: amount, iops: positive, probedFor: z.strictObject({ iops: amount, mibPerS: amount }) })
+    .partial()
+    .optional(),
 });
 
 export function serializeModel(model: DiskModel): string {
@@ -69,8 +73,8 @@ export function parseModel(text: string, name: string): DiskModel {
       `${name} is not a disk model of version ${DISK_MODEL_VERSION}: ${where}: ${issue?.message ?? 'invalid'}`,
     );
   }
-  const { schemaVersion: _version, kind: _kind, note, episodes, stalls, objection, ...model } = result.data;
-  return { ...model, ...definedOf({ note, episodes, stalls, objection }) };
+  const { schemaVersion: _version, kind: _kind, note, episodes, stalls, objection, volume, ...model } = result.data;
+  return { ...model, ...definedOf({ note, episodes, stalls, objection, volume }) };
 }
 
 /** A text with a slash or the ending .json names a file, any other text a model of the catalogue. */

@@ -34,6 +34,12 @@ export interface DiskModel {
     /** The profile under which it was found. */
     readonly profile?: string | undefined;
   };
+  /** What a probe found beside the latencies. `sizeBytes` is the room for etcd, and `probedFor` the minimum of its plan. */
+  readonly volume?: {
+    readonly sizeBytes?: number | undefined;
+    readonly iops?: number | undefined;
+    readonly probedFor?: { readonly iops: number; readonly mibPerS: number } | undefined;
+  };
   /** Other work that shares the limits. It belongs to a run, so files do not have it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
 }

@@ -22,13 +22,14 @@ const EC2_GUIDE = 'https://github.com/awsdocs/amazon-ec2-user-guide/blob/0147f87
 const PROVISIONED = `AWS, limits of io1 and io2, undated copy, read 2026-12: ${EC2_GUIDE}/provisioned-iops.md`;
 const GOOGLE =
   'Google, undated, read 2026-12: https://github.com/GoogleCloudPlatform/gcpdiag/blob/9f84bc0ab7fd/gcpdiag/runbook/gce/disk_performance_benchmark/limits_per_gb.json';
-const MIB_PER_MB = 1e6 / 2 ** 20;
+export const MIB_PER_MB = 1e6 / 2 ** 20;
 
 export const VOLUME_TYPES = {
   gp3: {
     source: `AWS, limits of gp2 and gp3, undated copy, read 2026-12: ${EC2_GUIDE}/general-purpose.md`,
     base: { iops: 3000, mibPerS: 125 },
-    most: { iops: 16_000, mibPerS: 1000, iopsPerGiB: 500, mibPerSPerIops: 0.25 },
+    // Source of the maximum: botocore 1.45, CreateVolume.
+    most: { iops: 80_000, mibPerS: 2000, iopsPerGiB: 500, mibPerSPerIops: 0.25 },
     durabilityPercent: 99.8,
   },
   io1: {
@@ -69,7 +70,7 @@ export interface PriceList {
   readonly disks: Readonly<Record<string, Price>>;
 }
 
-export const LIST_PRICES: PriceList = {
+export const AWS_PRICES: PriceList = {
   currency: 'USD',
   region: 'AWS us-east-1',
   asOf: 'early 2026',

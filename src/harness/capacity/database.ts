@@ -13,6 +13,7 @@ import { kubernetesPrefixOf } from '../cluster/key-prefix.ts';
 import type { Kind } from '../cluster/kinds.ts';
 import type { ValueName } from '../cluster/metrics/names.ts';
 import { readingOf } from '../cluster/metrics/readings.ts';
+import { sum } from '../results/stats/index.ts';
 import type { Observed } from './observed.ts';
 import { resourceOfPath } from './resources.ts';
 import {
@@ -43,6 +44,8 @@ interface Sample {
   readonly updates: number;
   readonly ageRevisions: number;
   readonly youngestRevisions: number;
+  /** The objects of the kind when it was first read. */
+  readonly counted?: { readonly count: number; readonly revision: number } | undefined;
 }
 
 /**
@@ -63,26 +66,32 @@ export async function observeEtcd(
   const leftMs = startMs + 1000 * LOOK_S - clock.nowMs();
   if (leftMs > 0) await pause(clock, leftMs);
   const revisionsPerS = (1000 * ((await revisionOf(control, root)) - first)) / (clock.nowMs() - startMs);
-  const estimated = samples.map((sample) => {
+  const estimated = [];
+  for (const sample of samples) {
     const { kind, lengths, updates, ageRevisions } = sample;
-    const perRevision = ageRevisions === 0 ? 0 : kind.count / ageRevisions;
-    return {
-      name: resourceOfPath(kind.name),
+    const name = resourceOfPath(kind.name);
+    const perS = ageRevisions === 0 ? 0 : (kind.count / ageRevisions) * revisionsPerS;
+    estimated.push({
+      name,
       count: kind.count,
-      valueBytes: lengths.length === 0 ? undefined : lengths.reduce((sum, one) => sum + one, 0) / lengths.length,
+      valueBytes: lengths.length === 0 ? undefined : sum(lengths) / lengths.length,
       lengths,
-      updatesPerS: updates * perRevision * revisionsPerS,
-      // In a kind whose number does not change, objects are on average as old as they will become.
-      createsPerS: isReplaced(sample) ? lengths.length * perRevision * revisionsPerS : 0,
-    };
-  });
-  // Together, all kinds are written as often as the revision grows.
-  const sum = estimated.reduce((total, { updatesPerS, createsPerS }) => total + updatesPerS + 2 * createsPerS, 0);
-  const factor = sum === 0 ? 0 : revisionsPerS / sum;
-  const writtenBytesPerS = estimated.reduce(
-    (total, { updatesPerS, createsPerS, valueBytes = 0 }) => total + factor * (updatesPerS + createsPerS) * valueBytes,
-    0,
-  );
+      updatesPerS: updates * perS,
+      // In a kind whose number does not change, objects are on average as old as they will become. Events always expire.
+      createsPerS: name === 'events' || isReplaced(sample) ? lengths.length * perS : 0,
+      addedPerS: (await addedPerRevision(control, sample)) * revisionsPerS,
+    });
+  }
+  // Together, all kinds are written as often as the revision grows. What was counted needs no estimate.
+  const unexplainedPerS = Math.max(0, revisionsPerS - sum(estimated, ({ addedPerS }) => addedPerS));
+  const estimatedPerS = sum(estimated, ({ updatesPerS, createsPerS }) => updatesPerS + 2 * createsPerS);
+  const factor = estimatedPerS === 0 ? 0 : unexplainedPerS / estimatedPerS;
+  const rated = estimated.map(({ addedPerS, ...kind }) => ({
+    ...kind,
+    updatesPerS: factor * kind.updatesPerS,
+    createsPerS: Math.max(addedPerS, factor * kind.createsPerS),
+  }));
+  const writtenBytesPerS = sum(rated, (kind) => (kind.updatesPerS + kind.createsPerS) * (kind.valueBytes ?? 0));
   const compacted = isKubernetes ? undefined : await compactedRevision(control, root, first);
   return {
     ...(compacted !== undefined &&
@@ -90,12 +99,15 @@ export async function observeEtcd(
     source: 'a sample of the objects in etcd',
     sizeSpread: 1.2,
     rateSpread: 1.35,
-    kinds: estimated.map((kind) => ({
-      ...kind,
-      updatesPerS: factor * kind.updatesPerS,
-      createsPerS: factor * kind.createsPerS,
-    })),
+    kinds: rated,
   };
+}
+
+/** How fast the number of these objects has grown since the sample. The few objects of a sample may all be old. */
+async function addedPerRevision(control: Pick<ControlClient, 'range'>, { kind, counted }: Sample): Promise<number> {
+  const { header, count } = await control.range({ ...rangeBelow(kind.prefix), countOnly: true, serializable: true });
+  const revisions = (header?.revision ?? 0) - (counted?.revision ?? Infinity);
+  return revisions > 0 ? Math.max(0, count - counted!.count) / revisions : 0;
 }
 
 const METRICS_TIMEOUT_MS = 5_000;
@@ -144,10 +156,12 @@ function isReplaced({ lengths, ageRevisions, youngestRevisions }: Sample): boole
 async function sampleOf(control: Pick<ControlClient, 'range'>, kind: Kind, places: number): Promise<Sample> {
   const sample = { kind, lengths: [] as number[], updates: 0, ageRevisions: 0, youngestRevisions: Infinity };
   const unread = [rangeBelow(kind.prefix)];
+  let counted: Sample['counted'];
   for (let place = 0; place < places; place++) {
     const one = unread.shift();
     if (one === undefined) break;
-    const { header, kvs } = await control.range({ ...one, limit: OBJECTS_PER_PLACE, serializable: true });
+    const { header, kvs, count } = await control.range({ ...one, limit: OBJECTS_PER_PLACE, serializable: true });
+    counted ??= { count, revision: header?.revision ?? 0 };
     for (const { value, version, createRevision } of kvs) {
       sample.lengths.push(value.length);
       sample.updates += version - 1;
@@ -162,7 +176,7 @@ async function sampleOf(control: Pick<ControlClient, 'range'>, kind: Kind, place
     if (namespaceEnd < one.rangeEnd) unread.unshift({ key: namespaceEnd, rangeEnd: one.rangeEnd });
     unread.push({ key: `${last}\0`, rangeEnd: namespaceEnd });
   }
-  return sample;
+  return { ...sample, counted };
 }
 
 /** With a compaction every five minutes, a backup holds the writes of five to ten minutes. */

@@ -10,25 +10,26 @@ import {
   type PriceList,
   type Volume,
 } from '../../common/disk-models/index.ts';
-import { judgeVolume, mayCarry } from '../judge/disk-need.ts';
-import { diskNeed, judgeDisk, longestModelledMs, speedOf, type DiskLoad } from '../judge/index.ts';
+import { diskNeed, judgeDisk, longestModelledMs, mayCarry, speedOf, type DiskLoad } from '../judge/index.ts';
 import type { Offer } from './document.ts';
 
 /** `given` is what its name fixes, as in `gp3:100GiB`. */
 export type Candidate = DiskModel & { readonly given?: Partial<Volume> };
 
+const GIB = 2 ** 30;
+
 interface Demand {
   readonly today: DiskLoad;
   /** At the end of the plan. */
   readonly load: DiskLoad;
-  readonly sizeGiB: number;
   readonly members: number;
   readonly prices: PriceList;
 }
 
-export function offerOf(disk: Candidate, { today, load, sizeGiB, members, prices }: Demand): Offer {
+export function offerOf(disk: Candidate, { today, load, members, prices }: Demand): Offer {
   const { name, confidence, sources } = disk;
   const need = diskNeed(load);
+  const sizeGiB = (disk.volume?.sizeBytes ?? need.sizeBytes) / GIB;
   // A probed disk keeps its own limits, even if it is named after a product.
   const { product, type, given } = productOf(confidence === 'measured' ? '' : name);
   const volume = type
@@ -46,7 +47,7 @@ export function offerOf(disk: Candidate, { today, load, sizeGiB, members, prices
     title: type ? disk.title.split(',')[0]! : disk.title,
     confidence,
     sources,
-    ...judgeVolume(model, volume.sizeGiB, { ...need, sizeGiB }),
+    ...judgeDisk(model, need, volume.sizeGiB * GIB),
     growthFactor: growthFactor(model, today),
     syncP50Ms: modelQuantileMs(model, 0.5),
     longestSyncMs: longestModelledMs(model),
@@ -58,20 +59,30 @@ export function offerOf(disk: Candidate, { today, load, sizeGiB, members, prices
   };
 }
 
-/** The cheapest disk that is known to be fast enough, or else the cheapest that may be. */
-export function chosenOf(offers: readonly Offer[]): Offer | undefined {
-  const doubt = ({ verdict }: Offer): number => (verdict === 'pass' ? 0 : 1);
-  const cost = (offer: Offer): number => offer.pricePerMonth ?? Number.MAX_VALUE;
-  return offers
-    .filter((offer) => mayCarry(offer) && !isUnlisted(offer.name))
-    .sort((a, b) => doubt(a) - doubt(b) || cost(a) - cost(b) || a.syncP99Ms - b.syncP99Ms)[0];
+/**
+ * The cheapest disks that are known to be fast enough, or else the cheapest that may be. There are several if nothing that is known tells
+ * them apart: an assumed latency does not.
+ */
+export function bestOf(offers: readonly Offer[]): Offer[] {
+  const rankOf = ({ verdict, pricePerMonth: price, confidence, syncP99Ms }: Offer): number[] => [
+    verdict === 'pass' ? 0 : 1,
+    price ?? Infinity,
+    confidence === 'low' ? Infinity : syncP99Ms,
+  ];
+  let best = offers.filter((offer) => mayCarry(offer) && !isUnlisted(offer.name));
+  for (const i of [0, 1, 2]) {
+    const least = Math.min(...best.map((offer) => rankOf(offer)[i]!));
+    best = best.filter((offer) => rankOf(offer)[i] === least);
+  }
+  return best.sort((a, b) => a.name.localeCompare(b.name, 'en'));
 }
 
 export function grownLoad(load: DiskLoad, factor: number): DiskLoad {
   return {
     ...load,
     writesPerS: factor * load.writesPerS,
-    bytesPerS: factor * load.bytesPerS,
+    walBytesPerS: factor * load.walBytesPerS,
+    pods: factor * load.pods,
     databaseBytes: factor * load.databaseBytes,
   };
 }
@@ -79,7 +90,7 @@ export function grownLoad(load: DiskLoad, factor: number): DiskLoad {
 const MOST_GROWTH = 1_000;
 
 function growthFactor(model: DiskModel, load: DiskLoad): number | null {
-  const carries = (factor: number): boolean => mayCarry(judgeDisk(model, diskNeed(grownLoad(load, factor))));
+  const carries = (factor: number): boolean => judgeDisk(model, diskNeed(grownLoad(load, factor))).verdict !== 'fail';
   if (carries(MOST_GROWTH)) return null;
   let low = 0;
   for (let step = MOST_GROWTH / 2; step > 0.001; step /= 2) if (carries(low + step)) low += step;

@@ -1,5 +1,7 @@
 /** A plan as it is stored. */
 import { z } from 'zod';
+import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
+import { ResourcesSchema } from '../results/run/probe.ts';
 import { RecommendationSchema } from '../results/run/advice.ts';
 import { StatedClusterSchema } from '../results/run/cluster.ts';
 import { confidence } from '../results/documents.ts';
@@ -57,7 +59,15 @@ const SizedSchema = NeedsSchema.extend({
 const OrderedSchema = SizedSchema.extend({
   disks: listOf(OfferSchema),
   order: object({
+    /** Recommended. The machine must sustain this speed too. */
     ...fields(number, 'cpus', 'iops', 'mibPerS', 'burstWritesPerS', 'burstBytesPerS'),
+    /** Early releases stored none of the next four. `sizeBytes` is free space. */
+    minimum: ResourcesSchema.extend({ cpus: number }).optional(),
+    /** The disks that are as good a choice as `disk`. */
+    tiedWith: texts.optional(),
+    writtenBytesPerYear: number.optional(),
+    /** `types` is empty if no known type is large enough. A drive of one's own needs `enduranceBytes`. */
+    machine: object({ provider: z.enum(PROVIDER_NAMES), types: texts, enduranceBytes: number.optional() }).optional(),
     /** The name of the disk to take; null if none of those judged will do. */
     disk: text.nullable(),
     databaseBytes: estimate,
@@ -78,7 +88,7 @@ export const PlanWithoutOrderSchema = documentOf('plan', {
   ...SizedSchema.shape,
   quotaReached: dates,
   /** The largest cluster of this kind that one etcd carries, and what is then at its limit. */
-  carries: object({ nodes: estimate, pods: estimate, limit: z.enum(['database', 'load', 'disk']) }),
+  carries: object({ nodes: estimate, pods: estimate, limit: z.enum(['database', 'load', 'disk', 'kubernetes']) }),
   largest: KindSchema.extend({ share: number }),
   /** The cheapest first. */
   remedies: listOf(object({ text, savesBytes: number })),
@@ -90,6 +100,8 @@ export const PlanWithoutOrderSchema = documentOf('plan', {
 
 export const PlanSchema = PlanWithoutOrderSchema.extend({
   ...OrderedSchema.shape,
+  /** That of the disk to take; `fail` if every disk fails. It sets no exit code. */
+  verdict: verdict.optional(),
   /** Null if it is unknown: `quotaBytes` is then only a minimum. Absent if the cluster does not exist yet. */
   presentQuotaBytes: number.nullish(),
   /** The day of the plan, and the day for which it orders. */

@@ -1,11 +1,12 @@
 /** What to order for each member: room for bursts, lists and maintenance at the end of the plan. */
-import type { PriceList } from '../../common/disk-models/index.ts';
+import { providerOf, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS, diskNeed, quotaFor, type DiskLoad } from '../judge/index.ts';
-import { WAL_BYTES } from '../judge/volume.ts';
+import { PAGE_BYTES } from '../judge/member-writes.ts';
 import { formatShare } from '../results/run/index.ts';
 import { logEntriesOf, type Cluster } from './cluster.ts';
-import { chosenOf, grownLoad, offerOf, type Candidate } from './disks.ts';
+import { bestOf, grownLoad, offerOf, type Candidate } from './disks.ts';
 import { times } from './estimate.ts';
+import { cpusFor, machineOf } from './machine.ts';
 import { needsOf, type Overhead } from './needs.ts';
 import type { ClusterNeeds, Estimate } from './document.ts';
 
@@ -27,8 +28,7 @@ const GUIDE = [
 const GUIDE_REQUESTS_PER_S = [200, 1000, 10_000];
 
 const GIB = 2 ** 30;
-/** The database, its copy during a defragmentation, and a snapshot. */
-const COPIES_ON_DISK = 3;
+const YEAR_S = 365.25 * 86_400;
 /** Source: assumed; two apiservers list at once, and etcd holds each answer decoded and encoded. */
 const COPIES_OF_LIST = 4;
 /** Source: assumed. */
@@ -40,9 +40,12 @@ interface OrderOptions {
   readonly growth: number;
   readonly disks: readonly Candidate[];
   readonly prices: PriceList;
+  /** By default that of the disk to take. */
+  readonly provider?: ProviderName | undefined;
 }
 
-export function orderFor(cluster: Cluster, overhead: Overhead, { growth, disks, prices }: OrderOptions): ClusterNeeds {
+export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOptions): ClusterNeeds {
+  const { growth, disks, prices } = options;
   // Memory is ordered for the version that needs most, unless the version is known.
   const logEntries = cluster.logEntries ?? logEntriesOf('3.5');
   const uses = needsOf({ ...cluster, logEntries }, overhead);
@@ -50,15 +53,16 @@ export function orderFor(cluster: Cluster, overhead: Overhead, { growth, disks, 
   const quotaBytes = quotaRange(databaseBytes, cluster);
   const today: DiskLoad = {
     writesPerS: uses.writesPerS.value,
-    bytesPerS: uses.diskBytesPerS.value,
+    walBytesPerS: uses.walBytesPerS.value,
+    pods: cluster.pods,
+    quotaBytes: quotaBytes.value,
     burstFactor: Math.max(USUAL_BURST_FACTOR, cluster.burstFactor ?? 0),
     databaseBytes: uses.databaseBytes.value,
   };
   const load = grownLoad(today, growth);
-  const need = diskNeed(load);
-  const sizeGiB = 10 * Math.ceil((COPIES_ON_DISK * quotaBytes.value + WAL_BYTES) / GIB / 10);
-  const offers = disks.map((disk) => offerOf(disk, { today, load, sizeGiB, members: cluster.members, prices }));
-  const chosen = chosenOf(offers);
+  const { sizeBytes, ...need } = diskNeed(load);
+  const offers = disks.map((disk) => offerOf(disk, { today, load, members: cluster.members, prices }));
+  const [chosen, ...tied] = bestOf(offers);
   const needs = needsOf(cluster, overhead, (chosen?.mibPerS ?? need.mibPerS) * 2 ** 20);
   const listBytes = COPIES_OF_LIST * Math.max(...uses.kinds.map(({ count, valueBytes }) => count * valueBytes));
   // The log in memory has a fixed number of entries, so it does not grow with the cluster.
@@ -66,18 +70,30 @@ export function orderFor(cluster: Cluster, overhead: Overhead, { growth, disks, 
   const usedBytes = uses.memoryBytes.value + (growth - 1) * growingBytes;
   // A member that is being defragmented answers no list.
   const memoryBytes = SYSTEM_BYTES + usedBytes + Math.max(growth * listBytes, databaseBytes.value);
+  const machineMemoryBytes = 2 ** Math.ceil(Math.log2(memoryBytes));
+  const cpus = cpusFor(need.burstWritesPerS);
+  // Each sync writes the last page of the WAL again.
+  const writtenBytesPerYear = growth * (uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES) * YEAR_S;
+  const provider =
+    options.provider ??
+    (chosen && chosen.confidence !== 'measured' ? providerOf([chosen, ...tied].map(({ name }) => name)) : undefined);
+  const machine = { ...need, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
   return {
     nodes: cluster.nodes,
     pods: cluster.pods,
     ...needs,
     quotaBytes,
-    diskSizeBytes: sizeGiB * GIB,
-    machineMemoryBytes: 2 ** Math.ceil(Math.log2(memoryBytes)),
+    diskSizeBytes: sizeBytes,
+    machineMemoryBytes,
     disks: offers,
     order: {
       ...need,
-      cpus: cpusFor(need.burstWritesPerS, growth * cluster.nodes),
+      cpus: cpus.recommended,
+      minimum: { ...need.minimum, cpus: cpus.minimum },
       disk: chosen?.name ?? null,
+      tiedWith: tied.map(({ name }) => name),
+      writtenBytesPerYear,
+      ...(provider && { machine: machineOf(provider, machine, writtenBytesPerYear) }),
       databaseBytes,
       defragmentS: times(needs.defragmentS, growth),
       restoreS: times(needs.restoreS, growth),
@@ -85,12 +101,6 @@ export function orderFor(cluster: Cluster, overhead: Overhead, { growth, disks, 
       guide: guideFor(load.writesPerS, growth * cluster.nodes),
     },
   };
-}
-
-/** Source: the guide has two to four cores for typical clusters, and eight for thousands of clients or 10,000 requests a second. */
-function cpusFor(burstWritesPerS: number, nodes: number): number {
-  if (burstWritesPerS >= 10_000 || nodes >= 3000) return 8;
-  return burstWritesPerS >= 1000 || nodes >= 250 ? 4 : 2;
 }
 
 function guideFor(writesPerS: number, nodes: number): (typeof GUIDE)[number] {

@@ -1,10 +1,10 @@
 /** The plan for a cluster: what its etcd needs, which disks carry it, how far it can grow, and what makes it smaller. */
 import { UsageError } from '../../common/base/errors.ts';
-import { LIST_PRICES, type PriceList } from '../../common/disk-models/index.ts';
+import { providerOf, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS, pasteText, plannedTimeouts, type SettingFormat } from '../judge/index.ts';
 import { formatBytes, formatMs, formatNumber, formatShare } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
-import { resized, type Cluster } from './cluster.ts';
+import { EVENT_TTL_S, resized, usualCluster, type Cluster } from './cluster.ts';
 import type { Candidate } from './disks.ts';
 import { estimate, times, type Input } from './estimate.ts';
 import { withObjects, type GivenObjects } from './given-objects.ts';
@@ -12,7 +12,7 @@ import { withMeasuredSize } from './measured-size.ts';
 import { databaseOf, type Overhead, overheadOf } from './needs.ts';
 import { orderFor, USUAL_BURST_FACTOR, USUAL_HORIZON } from './order.ts';
 import { remediesFor } from './remedies.ts';
-import type { ClusterNeeds, Estimate, KindNeeds, Needs, Offer, Plan } from './document.ts';
+import type { ClusterNeeds, Estimate, KindNeeds, Needs, Plan } from './document.ts';
 
 export interface PlanOptions {
   readonly cluster: Cluster;
@@ -20,6 +20,8 @@ export interface PlanOptions {
   readonly source: string;
   readonly objects?: readonly GivenObjects[];
   readonly disks: readonly Candidate[];
+  readonly provider?: ProviderName | undefined;
+  /** By default the list prices of the provider of the disks, or else of AWS. */
   readonly prices?: PriceList | undefined;
   /** The order is for the end of this time. */
   readonly months?: number;
@@ -39,13 +41,15 @@ const CURVE_POINTS = 24;
 
 export function makePlan(options: PlanOptions): Plan {
   const { source, disks, growthPerMonth, nowMs, target, provenLoad, objects = [] } = options;
-  const { months = USUAL_HORIZON.months, prices = LIST_PRICES } = options;
+  const named = disks.flatMap(({ name, confidence }) => (confidence === 'measured' ? [] : name));
+  const { months = USUAL_HORIZON.months, provider = providerOf(named) } = options;
+  const { prices = PROVIDERS[provider ?? 'aws'].prices } = options;
   const overheadNow = overheadOf(options.cluster);
   const cluster = completed(options.cluster, objects, overheadNow);
   const nothing = `${source}: there are no objects and no writes to plan for`;
   if (cluster.kinds.length === 0) throw new UsageError(nothing);
   const growthAfter = (month: number): number => (1 + growthPerMonth) ** month;
-  const ordering = { growth: growthAfter(months), disks, prices };
+  const ordering = { growth: growthAfter(months), disks, prices, provider };
   const now = orderFor(cluster, overheadNow, ordering);
   if (!(now.databaseBytes.value > 0)) throw new UsageError(nothing);
   // Everything that is said about growth is said about the planned cluster, which may have more pods for each node.
@@ -56,11 +60,14 @@ export function makePlan(options: PlanOptions): Plan {
     datesOf(then.databaseBytes, share * then.quotaBytes.value, growthPerMonth, nowMs);
   const { currency, region, asOf, sources } = prices;
   const growth = growthUntil(planned, overhead, quotaMax.value * quotaFullShare.value);
-  const most = smallestLimit(growth, proven(provenLoad, now, then), then.disks);
+  const most = smallestLimit(growth, proven(provenLoad, now, then), then);
   const shown = Math.max(growth.value * 1.25, 1.1, (1.1 * cluster.nodes) / Math.max(1, planned.nodes));
   return {
     schemaVersion: 1,
     kind: 'plan',
+    verdict:
+      then.disks.find(({ name }) => name === then.order.disk)?.verdict ??
+      (then.disks.every(({ verdict }) => verdict === 'fail') ? 'fail' : 'inconclusive'),
     source,
     members: cluster.members,
     ...(cluster.present && { presentQuotaBytes: cluster.present.quotaBytes ?? null }),
@@ -148,16 +155,40 @@ function settingsOf({ present, settings = {} }: Cluster, needs: ClusterNeeds, rt
   }));
 }
 
+/** Today's database of a cluster of which only the size is known. */
+export function usualDatabaseBytes({ nodes, pods, members, compactEveryS }: Cluster): number {
+  const usual = { ...usualCluster({ nodes, pods, eventTtlS: EVENT_TTL_S }), members, compactEveryS };
+  return sizeAt(usual, overheadOf(usual), 1).value;
+}
+
 /** The timeouts and the quota of the plan, ready to paste. */
 export function planSettingsText({ settings }: Plan, format: SettingFormat): string {
   return pasteText(settings, format);
 }
 
+const KUBERNETES_MOST = {
+  nodes: 5000,
+  pods: 150_000,
+  source: 'Kubernetes documentation, "Considerations for large clusters"',
+};
+
 type Limit = { readonly growth: Estimate; readonly limit: Plan['carries']['limit'] };
 
 /** What ends the growth first. A disk counts only if the plan is for this one. */
-function smallestLimit(database: Estimate, provenLoad: PlanOptions['provenLoad'], disks: readonly Offer[]): Limit {
+function smallestLimit(
+  database: Estimate,
+  provenLoad: PlanOptions['provenLoad'],
+  { disks, nodes, pods }: ClusterNeeds,
+): Limit {
   const limits: Limit[] = [{ growth: database, limit: 'database' }];
+  const supported = Math.min(KUBERNETES_MOST.nodes / nodes, KUBERNETES_MOST.pods / pods);
+  if (supported >= 1 && nodes > 0) {
+    const because = [KUBERNETES_MOST.source];
+    limits.push({
+      growth: { value: supported, low: Math.min(supported, database.low), high: supported, because },
+      limit: 'kubernetes',
+    });
+  }
   if (provenLoad !== undefined) {
     const [low, high] = provenLoad;
     const because = ['The highest rate that met the latency objective of the run'];

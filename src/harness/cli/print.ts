@@ -1,6 +1,9 @@
 /** How commands hand a result to the user. */
-import { render, type Format, type RenderOptions, type Result } from '../report/index.ts';
+import { answered, render, type Format, type RenderOptions, type Result } from '../report/index.ts';
+import { toggle } from '../tasks/options.ts';
 import { jsonText, type CommandContext } from './command.ts';
+
+export const DETAILS_OPTION = toggle('--details', 'Show everything, not only the answer and its checks');
 
 /** As text, or with --json as it is. */
 export async function print(
@@ -10,7 +13,7 @@ export async function print(
   options: RenderOptions = {},
 ): Promise<void> {
   progress.done();
-  stdout.write(json ? jsonText(result) : await render(result, 'text', { ...textOptions, ...options }));
+  stdout.write(json ? jsonText(answered(result)) : await render(result, 'text', { ...textOptions, ...options }));
 }
 
 /** In this format, to stdout or to the new file of --output. */
@@ -21,7 +24,7 @@ export async function printOrSave(
   options: RenderOptions = {},
 ): Promise<void> {
   const color = textOptions.color && output === undefined;
-  const text = json ? jsonText(result) : await render(result, format, { ...textOptions, color, ...options });
+  const text = json ? jsonText(answered(result)) : await render(result, format, { ...textOptions, color, ...options });
   if (output === undefined) return void stdout.write(text);
   await save('--output', output, text);
   stderr.write(`wrote ${output}\n`);

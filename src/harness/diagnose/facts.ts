@@ -10,7 +10,7 @@ import { findKubernetesPrefix } from '../cluster/key-prefix.ts';
 import { urlOf } from '../cluster/members.ts';
 import { hostTree, volumeFacts } from '../host/index.ts';
 import type { ClusterFacts, EndpointFacts, ObjectKind } from '../judge/diagnosis/facts.ts';
-import type { MemberInfo } from '../judge/diagnosis/timeline.ts';
+import type { MemberInfo } from '../judge/diagnosis/schema.ts';
 
 /** A check that takes longer is left out: the cluster may be in trouble. */
 const TIMEOUT_MS = 5_000;

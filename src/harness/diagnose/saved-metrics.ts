@@ -7,7 +7,8 @@ import { COUNTERS, GAUGES, HISTOGRAMS, SERVER_ID, type HistogramName } from '../
 import { readingOf, type Reading } from '../cluster/metrics/readings.ts';
 import { parseMetrics, sumOf } from '../cluster/metrics/text.ts';
 import type { Buckets } from '../results/run/buckets.ts';
-import type { MemberInfo, MemberSample, Timeline } from '../judge/diagnosis/timeline.ts';
+import type { MemberSample, Timeline } from '../judge/diagnosis/timeline.ts';
+import type { MemberInfo } from '../judge/diagnosis/schema.ts';
 import { countOf } from '../results/run/index.ts';
 import { sampleBetween } from './changes.ts';
 import { excerptOf } from './excerpt.ts';

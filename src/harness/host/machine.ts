@@ -3,7 +3,8 @@ import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { countersBetween, diskCounters, otherWriters, processWrites, type Tree } from './index.ts';
 import { isStopped, processCounters, processGrowth } from './processes.ts';
-import type { MachineSample, MemberInfo, MemberSample } from '../judge/diagnosis/timeline.ts';
+import type { MachineSample, MemberSample } from '../judge/diagnosis/timeline.ts';
+import type { MemberInfo } from '../judge/diagnosis/schema.ts';
 
 const INTERVAL_MS = 1_000;
 /** To read the writes of all processes takes milliseconds, so it is done less often. */

@@ -23,7 +23,8 @@ export function judgeModel(model: DiskModel): { verdict: Verdict; text: string }
   }
   if (model.objection !== undefined) return { verdict: model.objection.verdict, text: model.objection.text };
   const stallMs = modelQuantileMs(model, 0.999);
-  if (stallMs >= HEARTBEAT_MS) {
+  // Under a plan, the probe has judged what such hiccups cost.
+  if (stallMs >= HEARTBEAT_MS && model.volume?.probedFor === undefined) {
     return { verdict: 'inconclusive', text: `0.1% of the syncs take over ${formatMs(stallMs)}, and delay heartbeats` };
   }
   return { verdict: 'pass', text };

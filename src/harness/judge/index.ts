@@ -29,8 +29,8 @@ export {
 } from './probe.ts';
 export { isRemark, obstacleOf } from './probe-warnings.ts';
 export { isTimeout, pasteText, SETTING_FORMATS, type SettingFormat } from './settings-text.ts';
-export { diskNeed, IDLE_CLUSTER, judgeDisk, speedOf } from './disk-need.ts';
-export type { DiskJudgement, DiskLoad, DiskNeed } from './disk-need.ts';
+export { judgeDisk, mayCarry, speedOf } from './disk-fit.ts';
+export { diskNeed, IDLE_CLUSTER, type DiskLoad } from './disk-need.ts';
 export { keepsLogUntilSnapshot } from './capacity.ts';
 export { isNearQuota, quotaFor, type PresentDatabase } from './quota.ts';
 export { DEFAULT_THRESHOLDS, LIMIT_NAMES, type Limit, type Thresholds } from './thresholds.ts';
@@ -38,4 +38,4 @@ export { farthestPeer, peerTimeouts, plannedTimeouts, probeTimeouts } from './ti
 
 export { isRateHeld, judgedPhase, judgedRung, slowestPeriod } from './probe-steps.ts';
 
-export { liveVerdict, thresholdsFor } from './probe-checks.ts';
+export { latePercent, liveVerdict, thresholdsFor } from './probe-checks.ts';

@@ -1,15 +1,15 @@
 /** The checks of a probe, before any doubt about the measurement. */
+import { definedOf } from '../../common/base/defined.ts';
 import { histogramFrom } from '../results/histogram.ts';
 import { formatBytes, formatCount, formatMs, formatSeconds, formatShare, isMeasured } from '../results/run/index.ts';
-import type { Probe, Verdict } from '../results/run/index.ts';
+import type { Probe, ProbeCheck, Verdict } from '../results/run/index.ts';
 import { type DiskCheck, type DiskTimings, judgeMemberDisk } from './disk.ts';
+import { resourceChecks } from './resources.ts';
 import { sizeCheck } from './volume.ts';
 import { applyRules, type Rule } from './rule.ts';
 import { judgeStalls } from './stalls.ts';
 import { type Syncs, syncVerdict } from './syncs.ts';
 import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from './thresholds.ts';
-
-export type ProbeCheck = NonNullable<Probe['checks']>[number];
 
 export type Measured = Partial<Probe> & Pick<Probe, 'walFsyncMs' | 'confidence'> & { readonly budgetMs: number };
 
@@ -18,6 +18,10 @@ export type Measured = Partial<Probe> & Pick<Probe, 'walFsyncMs' | 'confidence'>
  * the requests are. Assumed: at most twice as much, because a minute can miss one of three stalls.
  */
 const MOST_LATE_PERCENT = 2;
+
+export function latePercent({ writesPerChain }: NonNullable<Probe['load']>): number {
+  return Math.min(MOST_LATE_PERCENT, Math.floor(writesPerChain));
+}
 
 /**
  * `judged`: the syncs that the budget is about. A stall comes first, because it also spoils the percentiles. `isEarly`: the probe can go on,
@@ -33,10 +37,22 @@ export function probeChecks(probe: Measured, judged?: Syncs, isEarly = false): P
     { thresholds, ...(isEarly && { confidence }) },
   );
   return [
-    ...ofDisk.map((check) => worded(check, probe)),
+    ...planChecks(probe),
+    ...ofDisk.map((check) => ({ ...worded(check, probe), ...timed(check.valueMs, check.limitMs) })),
     ...applyRules(RULES, { ...probe, isEarly }, thresholds),
     ...sizeCheck(probe),
   ];
+}
+
+/** They come before the latencies, because too little of one is the cause of those. */
+function planChecks({ plan, database, traits }: Measured): ProbeCheck[] {
+  if (plan === undefined) return [];
+  const has = { sizeBytes: database?.roomBytes, iops: traits?.iops, mibPerS: traits && traits.bytesPerS / 2 ** 20 };
+  return resourceChecks(plan.minimum, definedOf(has));
+}
+
+function timed(measuredMs: number | null, limitMs: number): Pick<ProbeCheck, 'measured' | 'needed' | 'unit'> {
+  return { ...(measuredMs !== null && { measured: measuredMs }), needed: limitMs, unit: 'ms' };
 }
 
 function worded({ id, verdict, valueMs, limitMs }: DiskCheck, probe: Measured): ProbeCheck {
@@ -57,21 +73,22 @@ function worded({ id, verdict, valueMs, limitMs }: DiskCheck, probe: Measured): 
   return { id, verdict, text, source };
 }
 
-const RULES: readonly Rule<Measured & { readonly isEarly: boolean }, { verdict: Verdict; text: string }>[] = [
+const RULES: readonly Rule<Measured & { readonly isEarly: boolean }, Omit<ProbeCheck, 'id' | 'source'>>[] = [
   {
     id: 'write-wait',
     limit: 'writeWait',
     check({ writeWaitMs, load, stalls, isEarly }, limitMs) {
       if (load === undefined || !isMeasured(writeWaitMs)) return undefined;
-      const percent = Math.min(MOST_LATE_PERCENT, Math.floor(load.writesPerChain));
+      const percent = latePercent(load);
       const histogram = histogramFrom(writeWaitMs);
-      const waitMsFor = (latePercent: number): number => histogram.getValueAtPercentile(100 - latePercent) / 1000;
+      const waitMsFor = (late: number): number => histogram.getValueAtPercentile(100 - late) / 1000;
       const waitMs = waitMsFor(percent);
       const text = `For ${formatShare(percent / 100)} of the time, a write waits over ${formatMs(waitMs)} for the disk; the limit is ${formatMs(limitMs)}`;
       // The number of stalls in a given time varies by about twice its square root.
       const chance = isEarly && stalls?.count ? 1 + 2 / Math.sqrt(stalls.count) : 1;
-      if (waitMsFor(percent * chance) >= limitMs) return { verdict: 'fail', text };
-      return { verdict: waitMsFor(percent / chance) < limitMs ? 'pass' : 'inconclusive', text };
+      const found = { text, ...timed(waitMs, limitMs) };
+      if (waitMsFor(percent * chance) >= limitMs) return { verdict: 'fail', ...found };
+      return { verdict: waitMsFor(percent / chance) < limitMs ? 'pass' : 'inconclusive', ...found };
     },
   },
   {
@@ -81,7 +98,7 @@ const RULES: readonly Rule<Measured & { readonly isEarly: boolean }, { verdict: 
       if (slowestPeriod === undefined) return undefined;
       const { fromS, toS, latencyMs } = slowestPeriod;
       const text = `From ${formatSeconds(fromS)} to ${formatSeconds(toS)}, the p99 was ${formatMs(latencyMs.p99 ?? 0)}; the limit is ${formatMs(limitMs)}`;
-      return { verdict: syncVerdict(latencyMs, limitMs), text };
+      return { verdict: syncVerdict(latencyMs, limitMs), text, ...timed(latencyMs.p99, limitMs) };
     },
   },
 ];

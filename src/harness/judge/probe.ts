@@ -1,21 +1,23 @@
 /** Judges a measured probe. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { DiskModel } from '../../common/disk-models/index.ts';
-import { countOf, formatMs, formatSeconds, type Latency, type Probe, type Warning } from '../results/run/index.ts';
-import { worstFirst } from './disk.ts';
 import {
-  causeOf,
-  longestProbedMs,
-  type Measured,
+  countOf,
+  formatMs,
+  formatSeconds,
+  type Latency,
+  type Probe,
   type ProbeCheck,
-  probeChecks,
-  thresholdsFor,
-} from './probe-checks.ts';
+  type Warning,
+} from '../results/run/index.ts';
+import { worstFirst } from './disk.ts';
+import { causeOf, longestProbedMs, type Measured, probeChecks, thresholdsFor } from './probe-checks.ts';
 import { type Observations, obstacleTo, probeWarnings, rulesOut, verdictAfter } from './probe-warnings.ts';
+import { isResource } from './resources.ts';
 import { bandOf, budgetVerdict, type Syncs, WELL_WITHIN_SHARE } from './syncs.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 import { peerTimeouts } from './timeouts.ts';
-import { safetyCheck, sizeWarnings } from './volume.ts';
+import { DURABILITY, safetyCheck, sizeWarnings } from './volume.ts';
 
 export interface MeasuredProbe {
   readonly document: Omit<Probe, 'verdict' | 'band' | 'secondsToDecide'> & { readonly budgetMs: number };
@@ -40,7 +42,12 @@ export function judgeProbe(measured: MeasuredProbe): Probe {
   const warnings = [...document.warnings, ...sizeWarnings(document), ...probeWarnings(observations)];
   const found = probeChecks(document, judgedSyncs(document, main));
   const counted = found.filter(({ id }) => !isLikeFio || id === 'wal-fsync' || id === 'size');
-  const checks = worstFirst([...safetyCheck(warnings), ...counted]);
+  const unsafe = safetyCheck(warnings);
+  const checks = worstFirst([
+    ...unsafe,
+    ...counted,
+    ...(document.plan && unsafe.length === 0 ? [flushCheck(warnings)] : []),
+  ]);
   const certain = checks.find(isBeyondDoubt);
   const worst = certain ?? checks[0]!;
   const stall = found.find(({ id, verdict }) => id === 'stall' && verdict === 'fail');
@@ -57,13 +64,27 @@ export function judgeProbe(measured: MeasuredProbe): Probe {
     band: bandOf(p99Ms, hasOwnBudget ? thresholdsFor(budgetMs) : DEFAULT_THRESHOLDS),
     ...definedOf({
       decidedBy: worst.verdict === 'pass' || worst.id === 'wal-fsync' ? undefined : worst.id,
-      cause: verdict === 'fail' && !certain ? causeOf(document) : undefined,
+      cause: verdict === 'fail' && !certain && !isResource(worst) ? causeOf(document) : undefined,
       // A longer probe does not remove a doubt.
       secondsToDecide: verdict === 'inconclusive' && doubts.length === 0 ? main.secondsToDecide : undefined,
     }),
     warnings: warnings.map((one) => (doubts.includes(one) ? { ...one, rulesOutVerdict: true } : one)),
   };
 }
+
+/** A plan asks for safety too. No test can show more than that nothing is known against the volume. */
+function flushCheck(warnings: readonly Warning[]): ProbeCheck {
+  const obstacle = obstacleTo(
+    'pass',
+    warnings.filter(({ code }) => OF_DURABILITY.includes(code)),
+  );
+  const text = obstacle
+    ? `Synced data may not be durable, because ${obstacle}`
+    : 'Nothing shows that syncs are ignored';
+  return { id: 'safety', verdict: obstacle ? 'inconclusive' : 'pass', text, source: DURABILITY };
+}
+
+const OF_DURABILITY = ['memory', 'overlay', 'network-filesystem', 'implausible', 'too-fast', 'no-flush'];
 
 /** No wait for a CPU explains these faults. */
 function isBeyondDoubt({ id, verdict }: ProbeCheck): boolean {
@@ -148,7 +169,8 @@ export function likelyVerdict({ overBudget }: Probe, isP99Slow: boolean): 'pass'
 export function objectionOf(probe: Probe): DiskModel['objection'] {
   const forEtcd = { ...probe, budgetMs: DEFAULT_THRESHOLDS.walFsyncHealthyP99.value };
   const check = worstFirst([...safetyCheck(probe.warnings), ...probeChecks(forEtcd)]).find(
-    ({ verdict }) => verdict !== 'pass',
+    // The model keeps these as figures, because another plan has other needs.
+    (one) => one.verdict !== 'pass' && !isResource(one),
   );
   if (check !== undefined) {
     const verdict =

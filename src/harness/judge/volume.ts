@@ -1,32 +1,48 @@
 /** Whether a volume is large enough and safe, however fast it is. */
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
-import { formatBytes, formatCount, type MeasuredRun, type Probe, type Warning } from '../results/run/index.ts';
-
-type Check = NonNullable<Probe['checks']>[number];
+import {
+  formatBytes,
+  formatCount,
+  type MeasuredRun,
+  type Probe,
+  type ProbeCheck,
+  type Warning,
+} from '../results/run/index.ts';
 
 /** etcd keeps up to five segments, and prepares one more. */
 export const WAL_BYTES = 6 * SEGMENT_BYTES;
 /** A defragmentation, and a snapshot from the leader, write a second database beside the first. */
 const COPIES = 2;
 
-function sizeOf({ database }: Pick<Probe, 'database'>): { isEnough: boolean; text: string } | undefined {
-  if (database?.roomBytes === undefined) return undefined;
+export function roomFor(databaseBytes: number): number {
+  return COPIES * databaseBytes + WAL_BYTES;
+}
+
+type Sized = Pick<Probe, 'database' | 'plan'>;
+
+/** A plan has its own minimum. */
+function sizeOf({
+  database,
+  plan,
+}: Sized): { isEnough: boolean; text: string; measured: number; needed: number } | undefined {
+  if (database?.roomBytes === undefined || plan !== undefined) return undefined;
   const { sizeBytes, roomBytes, isGiven } = database;
-  const neededBytes = COPIES * sizeBytes + WAL_BYTES;
+  const needed = roomFor(sizeBytes);
   const what = `${isGiven ? 'a database' : 'this load’s database'} of ${formatBytes(sizeBytes)}`;
-  const text = `The volume has room for ${formatBytes(roomBytes)}; ${what} needs ${formatBytes(neededBytes)}, with its WAL and a copy for defragmenting`;
-  return { isEnough: roomBytes >= neededBytes, text };
+  const text = `The volume has room for ${formatBytes(roomBytes)}; ${what} needs ${formatBytes(needed)}, with its WAL and a copy for defragmenting`;
+  return { isEnough: roomBytes >= needed, text, measured: roomBytes, needed };
 }
 
 /** Only a size that was stated can fail a volume. */
-export function sizeCheck(probe: Pick<Probe, 'database'>): Check[] {
+export function sizeCheck(probe: Sized): ProbeCheck[] {
   const size = sizeOf(probe);
   if (size === undefined || !(size.isEnough || probe.database!.isGiven)) return [];
   const source = 'etcd documentation, "Maintenance"';
-  return [{ id: 'size', verdict: size.isEnough ? 'pass' : 'fail', text: size.text, source }];
+  const { isEnough, ...found } = size;
+  return [{ id: 'size', verdict: isEnough ? 'pass' : 'fail', ...found, unit: 'bytes', source }];
 }
 
-export function sizeWarnings(probe: Pick<Probe, 'database'>): Warning[] {
+export function sizeWarnings(probe: Sized): Warning[] {
   const size = sizeOf(probe);
   if (size === undefined || size.isEnough || probe.database!.isGiven) return [];
   const next = 'Use a larger volume, or state the size of your database with --database-size.';
@@ -60,7 +76,7 @@ export function unflushed(flushes: number, syncs: number, isCertain: boolean): F
 }
 
 /** Empty if nothing is known against the volume. No test can show that it is safe. */
-export function safetyCheck(warnings: readonly Warning[]): Check[] {
+export function safetyCheck(warnings: readonly Warning[]): ProbeCheck[] {
   const found = warnings.find(({ isUnsafe }) => isUnsafe);
   return found ? [{ id: 'safety', verdict: 'fail', text: found.text.replace(/\.$/, ''), source: DURABILITY }] : [];
 }

@@ -39,7 +39,9 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     ...(rest.load?.name === undefined ? { peerRttMs } : parts.options.cluster),
     databaseBytes: rest.compaction && databaseBytes,
   };
-  const database = databaseBytes === undefined ? rest.database : { sizeBytes: databaseBytes, isGiven: true };
+  const { plan } = parts.options;
+  const sizeBytes = plan?.databaseBytes ?? databaseBytes;
+  const database = sizeBytes === undefined ? rest.database : { sizeBytes, isGiven: true };
   const preallocation = parts.preparation?.how === 'fallocate' ? 'fallocate' : 'none';
   const document: MeasuredProbe['document'] = {
     schemaVersion: PROBE_SCHEMA_VERSION,
@@ -51,6 +53,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     recipe: parts.recipe.name,
     ...rest,
     ...clusterField(cluster, main.syncMs.p50),
+    ...definedOf({ plan }),
     ...(database && { database: { ...database, roomBytes: parts.roomBytes } }),
     p99IntervalMs: bounded ? [Math.max(0, main.interval.low), main.interval.high] : null,
     confidence: parts.confidence,

@@ -6,6 +6,7 @@
  * burst credits, and the latencies before they ran out. The default probe adds the throughput. Its latencies were measured beside the
  * database's commits, which a model does not simulate. Stalls come by the clock, so they are taken out of the tables.
  */
+import { definedOf } from '../../common/base/defined.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { objectionOf } from '../judge/index.ts';
 import { isMeasured, type Latency, type Probe } from '../results/run/index.ts';
@@ -54,6 +55,12 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     ],
     ...(stalls && { stalls }),
     ...(objection && { objection }),
+    volume: definedOf({
+      sizeBytes: probe.database?.roomBytes ?? probe.volume.freeBytes ?? undefined,
+      iops: probe.traits?.iops,
+      // Without the traits, the probe was cut short or spared a running etcd.
+      probedFor: probe.traits && probe.plan && { iops: probe.plan.minimum.iops, mibPerS: probe.plan.minimum.mibPerS },
+    }),
   };
 }
 

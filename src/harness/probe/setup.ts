@@ -13,6 +13,7 @@ import { WAL_BUDGETS, type Budget } from './recipes/budgets.ts';
 import { findRecipe, RECIPES } from './recipes/index.ts';
 import { LIVE_RATE_PER_S } from './recipes/member.ts';
 import type { Recipe, RecipeOptions } from './recipes/recipe.ts';
+import { assertOwnMount } from './own-mount.ts';
 import { probedDirectory } from './scratch.ts';
 import { attempt } from '../host/tree.ts';
 
@@ -33,6 +34,7 @@ export interface ProbeOptions extends RecipeOptions {
   readonly minDurationS?: number;
   /** Allows all recipes on a volume that a running etcd uses. By default only WAL syncs at a low rate are allowed there. */
   readonly liveEtcdAtRisk?: boolean;
+  readonly requireMount?: boolean;
 }
 
 export interface ProbeProgress {
@@ -88,6 +90,7 @@ export interface ProbeSetup extends Pick<Probe, 'path' | 'confidence' | 'liveEtc
 export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironment, tree: Tree): Promise<ProbeSetup> {
   const recipe = recipeOf(given);
   const path = probedDirectory(given.path);
+  if (given.requireMount) assertOwnMount(tree, given.path);
   const missing = `${resolve(given.path)} does not exist yet, so the probe uses ${path}. If etcd gets a disk of its own, mount it first.`;
   const warnings = existsSync(given.path) ? [] : [{ code: 'missing-path', text: missing }];
   const live = liveEtcdAt(path, tree) ?? environment.liveEtcd;

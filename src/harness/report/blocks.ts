@@ -56,6 +56,21 @@ export interface Figure {
   readonly verdict?: Verdict;
 }
 
+/** One aligned row below an answer. */
+export interface CheckRow {
+  readonly mark: Mark;
+  readonly name: string;
+  readonly value: string;
+  /** What the value is judged by: `limit 10 ms`. */
+  readonly limit: string;
+}
+
+/** Failures come first. Other rows keep their order. */
+export function worstMarksFirst<Marked extends { readonly mark: Mark }>(all: readonly Marked[]): Marked[] {
+  const rankOf = ({ mark }: Marked): number => (mark === 'fail' ? 0 : mark === 'inconclusive' ? 1 : 2);
+  return all.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
 export interface AnswerBlock {
   /** What the report is about. It is also the title of a page. */
   readonly subject: string;
@@ -70,6 +85,11 @@ export interface AnswerBlock {
   /** Left out on a terminal. */
   readonly startedAt?: string | undefined;
   readonly figures?: readonly Figure[];
+  readonly checks?: readonly CheckRow[];
+  /** What the rows cannot say. */
+  readonly notes?: readonly Item[];
+  /** What to do, in a sentence or two each. */
+  readonly next?: readonly string[];
 }
 
 export interface Section {

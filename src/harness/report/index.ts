@@ -5,6 +5,7 @@
  *   formats/   blocks as text for a terminal, Markdown and HTML; charts/ draws the charts of pages
  *   junit, prometheus-text, interval-log: files for other tools
  */
+export { answered } from './answer.ts';
 export type { Format } from './blocks.ts';
 export { loadLine } from './describe/assessment.ts';
 export { probeHeadline } from './describe/probe-answer.ts';

@@ -72,7 +72,7 @@ export function renderText(result: Result, options: RenderOptions = {}): string 
   return toText(shownIn('text', describe(result, options)), options);
 }
 
-function describe(result: Result, options: ReportOptions): Blocks {
+export function describe(result: Result, options: ReportOptions): Blocks {
   if (Object.hasOwn(DESCRIPTIONS, result.kind)) return (DESCRIPTIONS[result.kind] as Describe<Result>)(result, options);
   throw new UsageError(`there is no report about a result of the kind '${result.kind}': use what --json has printed`);
 }

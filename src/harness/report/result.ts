@@ -1,7 +1,7 @@
 /** The documents that `--json` prints. Those that one folder measures are declared there. */
 import type { z } from 'zod';
 import { PlanSchema } from '../capacity/document.ts';
-import type { Diagnosis } from '../judge/diagnosis/document.ts';
+import { CauseChangeSchema, DiagnosisSchema } from '../judge/diagnosis/schema.ts';
 import {
   ComparisonSchema,
   GateSchema,
@@ -10,13 +10,16 @@ import {
   type GateDocument,
 } from '../judge/gate/document.ts';
 import * as documents from '../results/documents.ts';
-import { documentOf, listOf, verdict } from '../results/run/fields.ts';
-import type { Probe, Run } from '../results/run/index.ts';
-import type { Runbook } from '../runbook/runbooks.ts';
+import { documentOf, listOf, text, texts, verdict } from '../results/run/fields.ts';
+import { ProbeSchema } from '../results/run/probe.ts';
+import { RunSchema } from '../results/run/run.ts';
+import { RunbookSchema } from '../runbook/steps.ts';
 import { DryRunSchema, type Profile } from '../workload/index.ts';
 import { FleetSchema } from '../fleet/document.ts';
 
 export const RESULT_SCHEMAS = {
+  run: RunSchema,
+  probe: ProbeSchema.extend({ history: documents.ProbesSchema.shape.history }),
   runs: documents.RunsSchema,
   assessment: documents.AssessmentSchema,
   'disk-comparison': documentOf('disk-comparison', {
@@ -40,27 +43,23 @@ export const RESULT_SCHEMAS = {
   runbooks: documents.RunbooksSchema,
   alerts: documents.AlertsSchema,
   cluster: documents.ClusterSchema,
+  diagnosis: DiagnosisSchema.or(CauseChangeSchema),
+  runbook: documentOf('runbook', RunbookSchema.shape).or(documentOf('runbook', { name: text, done: texts })),
 };
-
-type Document<Kind extends string, Fields> = Readonly<{ schemaVersion: 1; kind: Kind } & Fields>;
 
 export type Result =
   | z.infer<(typeof RESULT_SCHEMAS)[keyof typeof RESULT_SCHEMAS]>
-  | Run
-  | (Probe & Pick<z.infer<typeof documents.ProbesSchema>, 'history'>)
-
   // A line of a gate's history.
   | (Omit<GateDocument, 'pairs'> & { readonly pairCount: number })
-  | Diagnosis
-  | Document<'diagnosis', { at: string } & Pick<Diagnosis, 'verdict' | 'cause' | 'text' | 'evidence' | 'steps'>>
-  | (Profile & { readonly kind: 'profile' })
-  | Document<'runbook', Runbook | { name: string; done: readonly string[] }>;
+  | (Profile & { readonly kind: 'profile' });
 
 export type ResultOf<Kind extends Result['kind']> = Extract<Result, { kind: Kind }>;
 
 export interface ReportOptions {
-  /** On a terminal, a probe is one line and what its flags asked for. */
+  /** On a terminal, a probe is one line for scripts, and what its flags asked for. */
   readonly brief?: boolean;
+  /** On a terminal: only the answer, its checks and the next step. */
+  readonly summary?: boolean;
   /** On a terminal, each of several probes or disk models is shown in full. */
   readonly details?: boolean;
   /** For an assessment: the address of the page about each run. */

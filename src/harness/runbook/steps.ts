@@ -2,8 +2,10 @@
  * What runbooks are made of. A step is an action that `--run` can do, or lines that only a person can run on the right machine. The
  * printed text and `--run` come from the same steps.
  */
+import type { z } from 'zod';
 import { OperationError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
+import { flag, listOf, object, text, texts } from '../results/run/fields.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
 
 export type Action =
@@ -22,24 +24,14 @@ export interface NewMember {
   readonly peerUrl: string;
 }
 
-export interface Step {
-  readonly title: string;
-  /** For people who type the lines. */
-  readonly note?: string;
-  /** Lines for a shell, in order. */
-  readonly lines: readonly string[];
-  /** What `--run` does. */
-  readonly action?: Action;
-  /** Only a person can do it, also with `--run`, which then waits. */
-  readonly isByHand?: boolean;
-}
+/** `lines` are for a shell, in order, and `note` for people who type them. With `isByHand`, only a person can do it, and `--run` waits. */
+const StepSchema = object({ title: text, note: text.optional(), lines: texts, isByHand: flag.optional() });
+/** `action` is what `--run` does. */
+export type Step = z.infer<typeof StepSchema> & { readonly action?: Action };
 
-export interface Runbook {
-  readonly name: string;
-  /** What it does, what it costs and to which revision it returns. */
-  readonly about: readonly string[];
-  readonly steps: readonly Step[];
-}
+/** `about`: what it does, what it costs and to which revision it returns. */
+export const RunbookSchema = object({ name: text, about: texts, steps: listOf(StepSchema) });
+export type Runbook = Omit<z.infer<typeof RunbookSchema>, 'steps'> & { readonly steps: readonly Step[] };
 
 export type Procedure = Omit<Runbook, 'name'>;
 

@@ -14,7 +14,7 @@ export function probesOf(probes: readonly Probe[]): ResultOf<'probe' | 'probes'>
   if (probes.length === 1) return probes[0]!;
   // Scripts read the figures of a fio file at the top, however many jobs it has.
   const top = probes[0]?.recipe === 'fio' && worstProbe(probes);
-  return { ...top, schemaVersion: 1, kind: 'probes', verdict, probes };
+  return { ...top, ...(top && { text: undefined }), schemaVersion: 1, kind: 'probes', verdict, probes };
 }
 
 export function runsIn(result: Result): readonly Run[] {

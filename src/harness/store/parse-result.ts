@@ -1,55 +1,22 @@
 /** Tells the kinds of results apart, and checks the fields that their reports need. Other fields are kept as they are. */
-import { z } from 'zod';
-import { MARK_KINDS } from '../judge/diagnosis/incident.ts';
+import type { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
 import { PlanWithoutOrderSchema } from '../capacity/document.ts';
 import { RESULT_KINDS, type Result } from '../report/index.ts';
 import { RESULT_SCHEMAS } from '../report/result.ts';
 import { parseProbe, parseRun } from '../results/run/index.ts';
 import { parseDocument } from '../results/run/parse.ts';
-import {
-  fields as all,
-  flag,
-  instant,
-  MEASUREMENT,
-  number,
-  object,
-  text,
-  texts,
-  verdict,
-} from '../results/run/fields.ts';
+import { object, text } from '../results/run/fields.ts';
 import { ParametersSchema } from '../workload/index.ts';
 
-const list = (shape: z.ZodRawShape) => object(shape).array();
-const cause = { verdict, cause: text, text, evidence: texts, steps: texts };
-
-const diagnosis = object({
-  ...cause,
-  ...MEASUREMENT,
-  checks: list({ name: text, verdict, text, source: text }),
-  members: list({ name: text, endpoint: text }),
-  memberFigures: list({ name: text, role: text }).optional(),
-  series: object({
-    longestSyncs: list({ t: number, member: text, ms: number }),
-    leaderChanges: list({ t: number }),
-  }).optional(),
-  incident: object({
-    startedAt: instant,
-    durationS: number,
-    marks: list({ member: text, kind: z.enum(MARK_KINDS), ...all(number, 't', 'endT', 'longestMs') }),
-    elections: list({ t: number, isPlanned: flag }),
-  }).optional(),
-  sources: texts.optional(),
-  log: object(all(object({ count: number, longestMs: number }), 'slowSyncs', 'slowRequests')).optional(),
-});
-
-const SCHEMAS: Readonly<Record<Exclude<Result['kind'], 'run' | 'probe'>, z.ZodType>> = {
+const SCHEMAS: Readonly<Record<Result['kind'], z.ZodType>> = {
   ...RESULT_SCHEMAS,
-  diagnosis: diagnosis.or(object({ ...cause, at: instant })),
-  profile: object({ name: text, description: text, phases: list({}), parameters: ParametersSchema.optional() }),
-  runbook: object({ name: text, about: texts, steps: list({ title: text, lines: texts }) }).or(
-    object({ name: text, done: texts }),
-  ),
+  profile: object({
+    name: text,
+    description: text,
+    phases: object({}).array(),
+    parameters: ParametersSchema.optional(),
+  }),
 };
 
 /** `name` stands for the text in errors, which are those of `parseRun`. */

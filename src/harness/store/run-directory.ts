@@ -3,7 +3,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { makeDirectories } from '../../common/platform/node-disk.ts';
 import { vacate } from '../host/own-folder.ts';
-import { render, renderAssessmentJUnit, type ResultOf } from '../report/index.ts';
+import { answered, render, renderAssessmentJUnit, type ResultOf } from '../report/index.ts';
 import { renderIntervalLog } from '../report/interval-log.ts';
 import { renderJUnit } from '../report/junit.ts';
 import { renderPrometheusText } from '../report/prometheus-text.ts';
@@ -25,7 +25,7 @@ const MOST_SAME_NAMES = 100;
  * in a report does not lose the measurement. Never replaces a file and never follows a link.
  */
 export async function writeRunDirectory(run: Run, { root }: { readonly root: string }): Promise<RunPaths> {
-  const text = serializeRun(run);
+  const text = serializeRun(answered(run));
   const directory = await newRunDirectory(
     root,
     directoryName(run.startedAt, `${run.profile.name} ${basename(run.target.diskModel ?? '')}`),

@@ -1,5 +1,6 @@
 /** The options of the public API. Each is a flag in camelCase: `etcdmark COMMAND --help` has its meaning and default. */
-import type { ProgressState } from '../report/index.ts';
+import type { ProgressState, ResultOf } from '../report/index.ts';
+import type { Probe } from '../results/run/index.ts';
 import type { ASSESS_OPTIONS } from './assess.ts';
 import type { LOCAL_CLUSTER_OPTIONS } from './cluster.ts';
 import type { DIAGNOSE_OPTIONS } from './diagnose.ts';
@@ -44,8 +45,12 @@ interface Names {
 /** The options that are not written as the task receives them. */
 type Written = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudget' | 'since' | 'until', Quantity> &
   Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval', Quantity> &
-  Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'disk' | 'recordSizes', OneOrMore> &
-  Record<'label' | 'set' | 'object' | 'limit', Named> & { whatIf: string | Optional<{ nodes: number; pods: number }> };
+  Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'recordSizes', OneOrMore> & {
+    plan: string | ResultOf<'plan'>;
+    disk: string | Probe | readonly (string | Probe)[];
+  } & Record<'label' | 'set' | 'object' | 'limit', Named> & {
+    whatIf: string | Optional<{ nodes: number; pods: number }>;
+  };
 
 type NameOf<Key> = Key extends keyof Names ? Names[Key] : Key;
 type Plain<Value> = Value extends boolean | number | string

@@ -1,7 +1,8 @@
 /** Probes the disk, and drives the most demanding profiles against a target on it. */
 import { definedOf } from '../../common/base/defined.ts';
-import { OperationError } from '../../common/base/errors.ts';
+import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
+import type { Plan } from '../capacity/index.ts';
 import { hostFacts } from '../host/environment.ts';
 import { overloadsSharedDisk } from '../judge/index.ts';
 import { type ProbeOptions, runProbe } from '../probe/index.ts';
@@ -13,10 +14,11 @@ import { type TaskContext, unlessInterrupted } from './context.ts';
 import { checkLoad } from './load-checks.ts';
 import { forTarget, LOAD_OPTIONS, measureCeiling, measureLoad, type LoadArguments } from './load-options.ts';
 import { existingDirectory, option, measuredSeconds } from './options.ts';
-import { ENDURANCE_OPTION, probedLoad } from './probe.ts';
+import { ACCEPTANCE_OPTIONS, readPlan } from './plan-file.ts';
+import { ENDURANCE_OPTION, loadOfPlan, probedLoad } from './probe.ts';
 import { withSnapshot } from './started-members.ts';
 import { DEFAULT_MEMBERS, peerFacts, targetSpec } from './target-options.ts';
-import { profilesOf, withDefaults, type ClusterArguments } from './your-cluster.ts';
+import { OF_LOAD, profilesOf, withDefaults, without, type ClusterArguments } from './your-cluster.ts';
 
 /** What strains a control plane most: the rollout of a release, a flood of events, and many CI jobs. */
 const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
@@ -30,6 +32,7 @@ export const ASSESS_OPTIONS = {
     existingDirectory,
     'Directory on the disk to probe; started members keep their data there (default: this directory)',
   ),
+  ...ACCEPTANCE_OPTIONS,
   ...withDefaults({ profile: DEFAULT_PROFILES.join(', ') }),
   probeDurationS: option(
     '--probe-duration',
@@ -59,18 +62,41 @@ export async function assessTask(
   context: TaskContext,
   listeners: ProbeListeners = {},
 ): Promise<ResultOf<'assessment'>> {
-  const args = forTarget(given, context);
+  if (given.endpoints !== undefined && given.path === undefined && (given.plan !== undefined || given.requireMount)) {
+    throw new UsageError('--plan and --require-mount are about a disk: name its directory after assess');
+  }
+  const plan = given.plan === undefined ? undefined : readPlan(given.plan, context);
+  const stated = plan === undefined ? given : withClusterOf(plan, given, context);
+  const args = forTarget(stated, context);
   return withSnapshot(args, args.dataRoot ?? args.path ?? '.', context, (checked) => {
     // The probe takes the size of a running cluster's database too.
-    const databaseBytes = checked.backup?.bytes ?? given.databaseBytes;
-    const described = { ...given, databaseBytes, peerRttMs: args.linkRttMs || given.peerRttMs };
-    return assess(checked, described, context, listeners);
+    const databaseBytes = checked.backup?.bytes ?? stated.databaseBytes;
+    const described = { ...stated, databaseBytes, peerRttMs: args.linkRttMs || stated.peerRttMs };
+    return assess(checked, { described, plan }, context, listeners);
   });
+}
+
+/** The loads are for the cluster that the plan names, unless a --profile was typed. */
+function withClusterOf<Arguments extends ClusterArguments>(
+  plan: Plan,
+  given: Arguments,
+  context: TaskContext,
+): Arguments {
+  if (given.profile.length > 0 && !context.presetFlags?.includes('--profile')) return given;
+  const args = without(given, OF_LOAD, context, (flag) => `--plan describes the cluster already: remove ${flag}`);
+  const { nodes, pods, parameters = {} } = loadOfPlan(plan).cluster ?? {};
+  return {
+    ...args,
+    nodes,
+    pods,
+    profile: plan.profile === undefined ? [] : [plan.profile],
+    set: Object.entries(parameters),
+  };
 }
 
 async function assess(
   args: LoadArguments<typeof ASSESS_OPTIONS>,
-  described: ClusterArguments,
+  { described, plan }: { readonly described: ClusterArguments; readonly plan: Plan | undefined },
   context: TaskContext,
   { onPartial, onProbe }: ProbeListeners,
 ): Promise<ResultOf<'assessment'>> {
@@ -83,22 +109,13 @@ async function assess(
   const onDisk = isStartedHere && spec.dataRoot === undefined && path !== undefined;
   let specOnDisk = onDisk ? { ...spec, dataRoot: path } : spec;
   await checkLoad(profiles, specOnDisk, args);
-  const disk =
-    path === undefined
-      ? undefined
-      : await probe(
-          {
-            path,
-            ...probedLoad(
-              described,
-              profiles.map((one) => fitProfile(one, { rateScale: args.rateScale })),
-            ),
-            ...definedOf({ durationS: args.probeDurationS, enduranceBytes: args.enduranceBytes }),
-          },
-          args.seed,
-          context,
-          onPartial,
-        );
+  const scaled = profiles.map((one) => fitProfile(one, { rateScale: args.rateScale }));
+  const { probeDurationS: durationS, enduranceBytes, requireMount } = args;
+  const options = {
+    ...(plan ? loadOfPlan(plan) : probedLoad(described, scaled)),
+    ...definedOf({ durationS, enduranceBytes, requireMount }),
+  };
+  const disk = path === undefined ? undefined : await probe({ path, ...options }, args.seed, context, onPartial);
   if (disk !== undefined) {
     progress.note(`${disk.path}: ${probeHeadline(disk)}`);
     onProbe?.(disk);

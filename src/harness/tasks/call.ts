@@ -3,11 +3,12 @@ import { nearest, UsageError } from '../../common/base/errors.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { silentLogger } from '../../common/platform/log.ts';
 import { projectText } from '../../common/platform/process.ts';
-import type { ProgressState } from '../report/index.ts';
+import type { ProgressState, Result } from '../report/index.ts';
 import type { TaskOptions, TaskProgress } from './api-options.ts';
 import type { TaskContext } from './context.ts';
 import { isPositional, oneOfText, type Option, type OptionTable, type Values } from './options.ts';
-import { definedOf } from '../../common/base/defined.ts';
+import { parseResult } from '../store/parse-result.ts';
+import { definedOf, mapDefined } from '../../common/base/defined.ts';
 
 export async function callTask<Table extends OptionTable, Outcome>(
   command: string,
@@ -19,7 +20,8 @@ export async function callTask<Table extends OptionTable, Outcome>(
   const { signal: callerSignal = new AbortController().signal, onProgress = () => {}, ...flags } = options;
   if (!(callerSignal instanceof AbortSignal)) throw new UsageError('signal must be an AbortSignal');
   if (typeof onProgress !== 'function') throw new UsageError('onProgress must be a function');
-  const { args, argv } = readOptions(command, table, flags);
+  const results = new Map<string, Result>();
+  const { args, argv } = readOptions(command, table, withNamedResults(flags, results));
   const failure = new AbortController();
   const signal = AbortSignal.any([callerSignal, failure.signal]);
   // Progress comes from timers, where an error of the callback would end the process.
@@ -37,6 +39,7 @@ export async function callTask<Table extends OptionTable, Outcome>(
   try {
     return await task(args, {
       argv,
+      results,
       version,
       signal,
       progress,
@@ -49,6 +52,23 @@ export async function callTask<Table extends OptionTable, Outcome>(
     callerSignal.throwIfAborted();
     failure.signal.throwIfAborted();
   }
+}
+
+/** `plan` and `disk` also take what another function has resolved to. Each such result is added to `results`, and replaced by its name there. */
+function withNamedResults(
+  values: Readonly<Record<string, unknown>>,
+  results: Map<string, Result>,
+): Record<string, unknown> {
+  const named = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(named);
+    if (!isPlain(value) || !Object.hasOwn(value as object, 'kind')) return value;
+    const result = parseResult(JSON.stringify(value), 'the given result');
+    const wanted = result.kind === 'probe' ? result.path.replaceAll(/[,;\s]/g, '_') : `${result.kind}.json`;
+    const name = results.has(wanted) ? `${wanted}#${results.size + 1}` : wanted;
+    results.set(name, result);
+    return name;
+  };
+  return { ...values, ...mapDefined({ plan: values['plan'], disk: values['disk'] }, named) };
 }
 
 /** `argv` is the command line that does the same, for reports. */

@@ -4,11 +4,13 @@ import { withoutSecrets } from '../../common/base/secrets.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import type { CliContext } from '../../common/platform/process.ts';
-import type { Progress } from '../report/index.ts';
+import type { Progress, Result } from '../report/index.ts';
 
 export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version' | 'signal'> {
   /** The flags whose values come from `etcdmark.yaml` or a variable. */
   readonly presetFlags?: readonly string[];
+  /** Results that a program has passed in place of files, by the names that stand for them in the options. */
+  readonly results?: ReadonlyMap<string, Result>;
   readonly clock: Clock;
   readonly log: Logger;
   readonly progress: Pick<Progress, 'update' | 'note' | 'done'>;

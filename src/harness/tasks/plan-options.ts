@@ -1,11 +1,13 @@
 /** The options of a plan. */
 import { UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
+import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
 import { USUAL_HORIZON, type GivenObjects } from '../capacity/index.ts';
 import {
   bytes,
   grouped,
   listOption,
+  oneOf,
   option,
   percent,
   rate,
@@ -95,6 +97,7 @@ export const PLAN_OPTIONS = {
     seconds,
     'kube-apiserver’s --etcd-compaction-interval (default: 5m, or as seen without Kubernetes)',
   ),
+  provider: option('--provider', oneOf(PROVIDER_NAMES), 'Choose among its disks, and name machine types'),
   disk: option('--disk', text('MODEL,...'), 'Choose among these disks: names, or files from probe --save-model'),
   prices: option('--prices', text('FILE'), 'Your own prices of disks, in place of the list prices'),
 };

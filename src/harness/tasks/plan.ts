@@ -2,30 +2,33 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
-import { DISK_MODELS, productOf } from '../../common/disk-models/index.ts';
+import { DISK_MODELS, productOf, providerOf, PROVIDERS } from '../../common/disk-models/index.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
 import {
   logEntriesOf,
   makePlan,
   PODS_PER_NODE,
   USUAL_HORIZON,
+  usualDatabaseBytes,
   type Candidate,
   type Cluster,
   type Input,
+  type Plan,
 } from '../capacity/index.ts';
 import { readModel } from '../cluster/index.ts';
+import { modelFromProbe } from '../probe/index.ts';
 import type { ResultOf } from '../report/index.ts';
-import { clusterField, formatSeconds, formatShare } from '../results/run/index.ts';
+import { clusterField, formatBytes, formatSeconds, formatShare } from '../results/run/index.ts';
 import { paceOf } from '../workload/index.ts';
 import { commandText, type TaskContext } from './context.ts';
 import { describedCluster, plannedLoad, withOneSource } from './plan-cluster.ts';
 import type { PlanArguments } from './plan-options.ts';
-import { readPrices } from './price-file.ts';
+import { readPrices, unusedPrices } from './price-file.ts';
 import { statedCluster } from './your-cluster.ts';
 
 export async function planTask(given: PlanArguments, context: TaskContext): Promise<ResultOf<'plan'>> {
   const args = withOneSource(given, context);
-  const named = args.disk === undefined ? undefined : splitList(args.disk).map(candidateOf);
+  const named = namedDisks(args, context);
   const prices = args.prices === undefined ? undefined : readPrices(args.prices);
   const load = plannedLoad(args, context);
   const { cluster, disk, ...known } = await describedCluster(args, load?.profile, context);
@@ -54,6 +57,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     },
     objects: args.object,
     disks: named ?? (disk === undefined ? DISK_MODELS : [disk]),
+    provider: args.provider,
     prices,
     growthPerMonth,
     months: args.months,
@@ -65,11 +69,51 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const syncMs = disks.find(({ name }) => name === order.disk)?.syncP50Ms;
   return {
     ...plan,
+    warnings: [
+      ...plan.warnings,
+      ...(prices
+        ? unusedPrices(
+            prices,
+            disks.map(({ name }) => name),
+          )
+        : []),
+      ...((load ?? args.run) && stated.nodes && !args.databaseBytes ? smallerThanUsual(plan, cluster) : []),
+    ],
     ...clusterField(stated, syncMs),
     ...(load && args.whatIf === undefined && { profile: load.name }),
     ...(load && paceOf(load.profile)),
     command: commandText(context.argv),
   };
+}
+
+/** Undefined if neither --disk nor --provider limits the choice. */
+function namedDisks({ disk, provider }: PlanArguments, { results }: TaskContext): Candidate[] | undefined {
+  const names = disk === undefined ? provider && PROVIDERS[provider].disks : splitList(disk);
+  return names?.map((name) => {
+    const result = results?.get(name);
+    if (result?.kind === 'probe') return modelFromProbe(result, name);
+    if (result !== undefined) throw new UsageError(`--disk takes the result of probe, not of ${result.kind}`);
+    const candidate = candidateOf(name);
+    const own = candidate.confidence === 'measured' ? undefined : providerOf([candidate.name]);
+    if (provider !== undefined && own !== undefined && own !== provider) {
+      throw new UsageError(
+        `${name} is a disk of ${PROVIDERS[own].title}: remove it from --disk, or remove --provider ${provider}`,
+      );
+    }
+    return candidate;
+  });
+}
+
+/** Assumed: a smaller difference is within the range of either plan. */
+const MOST_UNEXPLAINED_SHARE = 0.1;
+
+/** A profile holds only the objects that its load touches. */
+function smallerThanUsual({ databaseBytes }: Plan, cluster: Cluster): string[] {
+  const usualBytes = usualDatabaseBytes(cluster);
+  if (databaseBytes.value >= (1 - MOST_UNEXPLAINED_SHARE) * usualBytes) return [];
+  return [
+    `This load has a database of ${formatBytes(databaseBytes.value)}. With the usual Secrets, ConfigMaps, ReplicaSets and events, which it leaves out, a cluster of this size has ${formatBytes(usualBytes)}: plan with --nodes alone for that.`,
+  ];
 }
 
 function originOf(given: unknown, measured: unknown): Input['origin'] {

@@ -1,7 +1,8 @@
 /** The user's own prices of disks. They replace the list prices, so that two currencies or regions are never compared. */
 import { z } from 'zod';
-import { UsageError } from '../../common/base/errors.ts';
-import type { PriceList } from '../../common/disk-models/index.ts';
+import { nearest, UsageError } from '../../common/base/errors.ts';
+import { DISK_MODELS, isUnlisted, type PriceList } from '../../common/disk-models/index.ts';
+import { isModelFile } from '../../common/disk-models/model-file.ts';
 import { readUserYaml } from '../../common/platform/user-file.ts';
 
 /** The reader leaves `1.125` as text, because in a count it could mean thousands. */
@@ -24,9 +25,26 @@ const PriceFileSchema = z.strictObject({
 
 export function readPrices(path: string): PriceList {
   const parsed = PriceFileSchema.safeParse(readUserYaml(path, '--prices'));
-  if (parsed.success) return { ...parsed.data, sources: [`Prices: ${path}`] };
+  if (parsed.success) {
+    // Names of products have no case, as in --disk, but those of files do.
+    const disks = Object.entries(parsed.data.disks).map(
+      ([name, price]) => [isModelFile(name) ? name : name.trim().toLowerCase(), price] as const,
+    );
+    return { ...parsed.data, disks: Object.fromEntries(disks), sources: [`Prices: ${path}`] };
+  }
   const { path: at, message } = parsed.error.issues[0]!;
   throw new UsageError(
     `--prices ${[path, at.join('.'), message].filter(Boolean).join(': ')}. Example: disks: { gp3: { perGiB: 0.08 } }`,
   );
+}
+
+/** A warning for each name that is neither a known disk nor one of the plan. A misspelt one leaves its disk without a price. */
+export function unusedPrices({ disks }: PriceList, planned: readonly string[]): string[] {
+  const known = [...planned, ...DISK_MODELS.map(({ name }) => name)].flatMap((name) => [name, name.split(':')[0]!]);
+  return Object.keys(disks)
+    .filter((name) => !known.includes(name) && !isUnlisted(name))
+    .map((name) => {
+      const meant = nearest(name, known);
+      return `The price of ${name} is not used, because no disk has this name: ${meant === undefined ? 'see etcdmark disks' : `write ${meant}`}.`;
+    });
 }

@@ -3,6 +3,7 @@ import { UsageError, type OperationError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
 import { readStandardInput } from '../../common/platform/standard-input.ts';
+import { type Plan, plannedNeeds } from '../capacity/index.ts';
 import { environmentOf } from '../host/environment.ts';
 import {
   compareWithFio,
@@ -19,6 +20,7 @@ import {
   type ProbeOptions,
   type RecipeOptions,
 } from '../probe/index.ts';
+import { answered } from '../report/index.ts';
 import { faultOf, type Probe } from '../results/run/index.ts';
 import { type Profile, writeChains } from '../workload/index.ts';
 import { commandText, type TaskContext } from './context.ts';
@@ -36,6 +38,7 @@ import {
   toggle,
   type Values,
 } from './options.ts';
+import { ACCEPTANCE_OPTIONS, readPlan } from './plan-file.ts';
 import { PEER_OPTIONS } from './target-options.ts';
 import {
   type ClusterArguments,
@@ -67,6 +70,7 @@ export const PROBED_CLUSTER = withDefaults({ profile: DEFAULT_PROFILE, databaseB
 export const PROBE_OPTIONS = {
   path: listOption('path', text('PATH'), 'Directories on the disks to probe (default: this directory)'),
   recipe: option('--recipe', oneOf(RECIPE_NAMES, 'RECIPE'), `How to measure: ${RECIPE_NAMES.join(', ')}`, 'member'),
+  ...ACCEPTANCE_OPTIONS,
   ...PROBED_CLUSTER,
   enduranceBytes: ENDURANCE_OPTION,
   budget: option(
@@ -117,7 +121,14 @@ export function probedPaths({ path }: ProbeArguments): readonly string[] {
   return path.length === 0 ? ['.'] : path;
 }
 
-type ProbedLoad = Pick<ProbeOptions, 'profile' | 'cluster'>;
+type ProbedLoad = Pick<ProbeOptions, 'profile' | 'plan' | 'cluster'>;
+
+export function loadOfPlan(plan: Plan): ProbedLoad {
+  return {
+    plan: plannedNeeds(plan),
+    cluster: plan.target ? { nodes: plan.target.nodes, pods: plan.target.pods } : (plan.cluster ?? {}),
+  };
+}
 
 /** The heaviest of these loads. If none has writes at a known rate, the probe uses its default, which says nothing about the nodes. */
 export function probedLoad(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
@@ -127,7 +138,19 @@ export function probedLoad(args: ClusterArguments, profiles: readonly Profile[])
 }
 
 /** For a probe without loads after it, which must not answer for another profile than the typed one. */
-export function describedLoad(args: ClusterArguments, context: TaskContext): ProbedLoad {
+export function describedLoad(
+  args: ClusterArguments & { readonly plan?: string | undefined },
+  context: TaskContext,
+): ProbedLoad {
+  if (args.plan !== undefined) {
+    without(
+      args,
+      [...OF_LOAD, 'databaseBytes'],
+      context,
+      (flag) => `--plan describes the cluster already: remove ${flag}`,
+    );
+    return loadOfPlan(readPlan(args.plan, context));
+  }
   const profiles = profilesOf(args, context);
   const load = probedLoad(args, profiles);
   // This throws the reason.
@@ -148,7 +171,7 @@ export async function probeTask(
   const completed = (result: Probe): Probe => {
     const command = commandText(context.argv);
     const environment = environmentOf(context.version, args.label);
-    const probe = withPeers({ ...result, command, environment }, peers);
+    const probe = answered(withPeers({ ...result, command, environment }, peers));
     const fault = faultOf(probe);
     if (fault === undefined) return probe;
     return { ...probe, warnings: [...probe.warnings, fault] };
@@ -161,7 +184,8 @@ export async function probeTask(
 
 function withUsableCluster(args: ProbeArguments, context: TaskContext): ProbeArguments {
   if (args.fromFio !== undefined) {
-    const refusal = (flag: string): string => `--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`;
+    const refusal = (flag: string): string =>
+      `--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`;
     return without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, refusal);
   }
   if (!findRecipe(args.recipe)!.options.includes('profile')) {
@@ -177,6 +201,7 @@ function noEffectText(flag: string, recipe: string, option: keyof RecipeOptions)
 }
 
 const RECIPE_FLAGS: Readonly<Record<Exclude<keyof RecipeOptions, 'profile'>, string>> = {
+  plan: '--plan',
   ratePerS: '--rate',
   recordSizes: '--record-sizes',
   projectedRatePerS: '--project-rate',
@@ -197,9 +222,14 @@ function assertCombination(args: ProbeArguments): void {
     const users = RECIPES.filter(({ fioFlags }) => fioFlags !== undefined).map(({ name }) => name);
     throw new UsageError(`--with-fio has no effect with --recipe ${recipe.name}: use it with ${users.join(', ')}`);
   }
+  if (args.plan !== undefined && (ratePerS ?? recordSizes) !== undefined) {
+    throw new UsageError(`--plan has its own load: remove ${ratePerS === undefined ? '--record-sizes' : '--rate'}`);
+  }
   if (fromFio === undefined) return;
   const measuring = {
     'a path': args.path[0],
+    '--plan': args.plan,
+    '--require-mount': args.requireMount || undefined,
     '--duration': args.durationS,
     '--endurance': args.enduranceBytes,
     '--rate': ratePerS,
@@ -210,7 +240,8 @@ function assertCombination(args: ProbeArguments): void {
     '--live-etcd-at-risk': args.liveEtcdAtRisk || undefined,
   };
   for (const [flag, value] of Object.entries(measuring)) {
-    if (value !== undefined) throw new UsageError(`--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`);
+    if (value !== undefined)
+      throw new UsageError(`--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`);
   }
 }
 
@@ -238,6 +269,7 @@ async function measure(
       recordSizes,
       neighbours,
       liveEtcdAtRisk,
+      requireMount: args.requireMount,
       confidence: args.confidence,
     }),
     {

@@ -50,4 +50,4 @@ export type { Stamp, Values } from './value.ts';
 export { createObject } from './write-models.ts';
 export { PercentSchema } from './quantities.ts';
 export { leastJobsDurationS } from './shorten-jobs.ts';
-export { writeChains, type WriteChain } from './write-chains.ts';
+export { MOST_CHAINS, writeChains, type WriteChain } from './write-chains.ts';

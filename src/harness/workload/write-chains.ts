@@ -19,7 +19,7 @@ const WRITES: readonly LoadMethod[] = ['put', 'txn', 'compact', 'leaseGrant', 'l
 /** What a log entry has beside its value: the key three times (compare, put, read on conflict) and headers. Estimated. */
 const ENTRY_BYTES = 250;
 /** Bounds the memory. etcdctl's heaviest check has 900,000 in a minute. */
-const MOST_CHAINS = 1_000_000;
+export const MOST_CHAINS = 1_000_000;
 
 /**
  * One cycle of the profile at its own rates, in order of time. What operations write after the end of the cycle comes at its start, as on

@@ -84,6 +84,23 @@ describe('a running etcd', () => {
     expect(secrets).toMatchObject({ updatesPerS: 0, createsPerS: 0 });
     expect(secrets!.lengths).toHaveLength(30);
   });
+
+  it('counts new events, although all of the sample are old', async () => {
+    const clock = new ManualClock();
+    const range = ({ key = '', rangeEnd = '', limit = 0, countOnly = false }): Promise<unknown> => {
+      const added = (7 * clock.nowMs()) / 1000;
+      const events = Array.from({ length: 500 + added }, (_, i) => `/registry/events/a/e-${1000 + i}`);
+      const found = ['/registry/leases/a', ...events].sort().filter((one) => one >= key && one < rangeEnd);
+      const kvs = found.slice(0, countOnly ? 0 : limit).map((one) => ({ key: one, value: value(9), version: one.includes('leases') ? 9000 : 1, createRevision: 1 }));
+      return Promise.resolve({ header: { revision: 10_000 + (27 * clock.nowMs()) / 1000 }, kvs, count: found.length });
+    };
+    const observing = observeEtcd({ range } as unknown as Parameters<typeof observeEtcd>[0], clock);
+    await new Promise(setImmediate);
+    clock.advance(10_000);
+    const [events, leases] = (await observing).kinds;
+    expect(events!.createsPerS).toBeCloseTo(7, 0);
+    expect(leases!.updatesPerS! + leases!.createsPerS!).toBeCloseTo(19, -1);
+  });
 });
 
 async function settled(): Promise<void> {

@@ -1,17 +1,19 @@
 /** What a load needs of a disk, and the verdicts on disk models, on both sides of each limit. */
 import { expect, it } from 'vitest';
 import { findDiskModel, flatLimit, type DiskModel } from '../../../src/common/disk-models/index.ts';
+import { judgeDisk, mayCarry } from '../../../src/harness/judge/disk-fit.ts';
 import { judgeModel, judgeRunOnModel } from '../../../src/harness/judge/disk-models.ts';
-import { diskNeed, IDLE_CLUSTER, judgeDisk, judgeVolume, mayCarry } from '../../../src/harness/judge/disk-need.ts';
+import { diskNeed, IDLE_CLUSTER } from '../../../src/harness/judge/disk-need.ts';
+import { resourceChecks } from '../../../src/harness/judge/resources.ts';
 import { member, RUN } from './gate/runs.ts';
 
-const MIB = 2 ** 20;
+const [MIB, GIB] = [2 ** 20, 2 ** 30];
 
 /** Its median is 2 ms. */
 function probed(p99Ms = 2, p999Ms = p99Ms, maxMs = p999Ms): DiskModel {
   const quantiles = [0, 0.5, 0.99, 0.999, 1].map((q, i) => ({ q, us: 1000 * [2, 2, p99Ms, p999Ms, maxMs][i]! }));
   const latency = { kind: 'measured', tables: [{ ratePerS: 1, quantiles }] } as const;
-  return { ...findDiskModel('nvme-plp'), confidence: 'measured', writesPerSync: 2, limits: [], latency };
+  return { ...findDiskModel('gp3'), confidence: 'measured', writesPerSync: 2, limits: [], latency };
 }
 
 const limited = (iops: number, mibPerS: number): DiskModel => ({
@@ -20,44 +22,67 @@ const limited = (iops: number, mibPerS: number): DiskModel => ({
 });
 
 it.each([
-  [{}, { burstWritesPerS: 420, burstBytesPerS: 5e6, iops: 3000, mibPerS: 80 }],
-  // (2.13 × 520 syncs + 915 for commits + 2,000 for compaction) / 0.7, and 3 MB within 7 ms.
-  [
-    { writesPerS: 2000, bytesPerS: 20e6, burstFactor: 3 },
-    { burstWritesPerS: 6000, iops: 5800, mibPerS: 410 },
-  ],
+  // A commit of the rollout is 9 runs of pages and 2.13 writes for its sync: in 4 ms, or in 100 ms beside 120 syncs.
+  [{}, { burstWritesPerS: 120, iops: 2800, mibPerS: 20, sizeBytes: 10 * GIB, minimum: { iops: 400, mibPerS: 5 } }],
+  [{ pods: 1500 }, { burstWritesPerS: 420, iops: 6600, minimum: { iops: 1200 } }],
+  [{ pods: 150_000 }, { burstWritesPerS: 420 }],
+  [{ writesPerS: 2000, burstFactor: 3 }, { burstWritesPerS: 6000 }],
+  // 20, 21, 31 and 32 of some 3,100 commits rewrite 150 leaves.
+  [{ writesPerS: 31, databaseBytes: 2e8 }, { iops: 2800 }],
+  [{ writesPerS: 32, databaseBytes: 2e8 }, { iops: 15_300, minimum: { iops: 500 } }],
+  [{ writesPerS: 50, databaseBytes: 2e8 }, { iops: 15_300, mibPerS: 150, minimum: { iops: 2600, mibPerS: 25 } }],
+  [{ writesPerS: 50, databaseBytes: 5e7 }, { iops: 2800 }],
   [{ databaseBytes: 0.9e9 }, { mibPerS: 90 }],
-  [{ databaseBytes: 2e9 }, { mibPerS: 100 }],
-  [{ databaseBytes: 6e9, bytesPerS: 5e6 }, { mibPerS: 200 }],
+  [{ databaseBytes: 6e9 }, { mibPerS: 195, minimum: { mibPerS: 5 } }],
+  [{ quotaBytes: 8 * GIB }, { sizeBytes: 30 * GIB, minimum: { sizeBytes: 16 * GIB + 384e6 } }],
 ])('a load of %j needs %j', (load, need) => {
   expect(diskNeed({ ...IDLE_CLUSTER, ...load })).toMatchObject(need);
 });
 
-const NEED = { ...diskNeed(IDLE_CLUSTER), burstBytesPerS: 5 * MIB, sizeGiB: 10 };
+const MINIMUM = { sizeBytes: 4 * GIB, iops: 4000, mibPerS: 20 };
 
 it.each([
-  [3000, 80, 'pass', 2],
-  [2999, 80, 'inconclusive', 2],
-  [242, 80, 'inconclusive', 1000 / 101],
-  [240, 80, 'fail', 10],
-  [20, 80, 'fail', 1000],
-  [3000, 79, 'inconclusive', 2],
-  [3000, 5, 'inconclusive', 2],
-  [2999, 4.9, 'fail', 2],
-])('%i IOPS and %d MiB/s for an idle cluster: %s', (iops, mibPerS, verdict, syncP99Ms) => {
-  const judged = judgeDisk(limited(iops, mibPerS), NEED);
-  expect(judged).toMatchObject({ verdict, syncP99Ms, meetsOrder: verdict === 'pass' });
-  expect(mayCarry(judged)).toBe(verdict === 'pass');
+  [{}, 'pass pass pass'],
+  [{ sizeBytes: 4 * GIB - 1 }, 'fail pass pass'],
+  [{ iops: 3999 }, 'pass pass inconclusive'],
+  [{ iops: 3000 }, 'pass pass inconclusive'],
+  [{ iops: 2999 }, 'pass pass fail'],
+  [{ mibPerS: 14.9 }, 'pass fail pass'],
+  // 10 MiB/s are 2,560 pages a second, whatever the limit of IOPS is.
+  [{ mibPerS: 10, iops: 2400 }, 'pass fail inconclusive'],
+  [{ mibPerS: 10, iops: 1000 }, 'pass fail fail'],
+  [{ sizeBytes: undefined, iops: undefined, mibPerS: undefined }, 'inconclusive inconclusive inconclusive'],
+])('judges size, throughput and IOPS of %j: %s', (has, verdicts) => {
+  const checks = resourceChecks(MINIMUM, { ...MINIMUM, ...has } as typeof MINIMUM);
+  expect(checks.map(({ verdict }) => verdict).join(' ')).toBe(verdicts);
+});
+
+const NEED = { ...diskNeed(IDLE_CLUSTER), iops: 16_000, mibPerS: 100, minimum: MINIMUM };
+
+it.each([
+  [16_000, 100, 10, 'pass'],
+  [15_999, 100, 10, 'inconclusive'],
+  [16_000, 99, 10, 'inconclusive'],
+  [16_000, 100, 9, 'inconclusive'],
+  [2000, 100, 10, 'fail'],
+  [16_000, 10, 10, 'fail'],
+  [16_000, 100, 2, 'fail'],
+])('a product with %i IOPS, %i MiB/s and %i GiB: %s', (iops, mibPerS, sizeGiB, verdict) => {
+  const judged = judgeDisk({ ...limited(iops, mibPerS), confidence: 'high' }, NEED, sizeGiB * GIB);
+  expect([judged.verdict, mayCarry(judged)]).toEqual([verdict, verdict === 'pass']);
 });
 
 it.each([
-  [probed(), 10, 'pass', true],
-  [probed(), 9, 'fail', false],
-  [probed(20), 10, 'fail', false],
-  [{ ...probed(), bytesPerS: 1e12 }, 10, 'inconclusive', true],
-])('judges size, latency and unknown throughput: %#', (model, sizeGiB, verdict, isRecommended) => {
-  const judged = judgeVolume(model, sizeGiB, NEED);
-  expect([judged.verdict, mayCarry(judged)]).toEqual([verdict, isRecommended]);
+  [{ sizeBytes: 4 * GIB, iops: 16_000 }, 'pass'],
+  [{ sizeBytes: 600 * MIB, iops: 16_000 }, 'fail'],
+  [{ sizeBytes: 4 * GIB, iops: 5000 }, 'inconclusive'],
+  [{ sizeBytes: 4 * GIB, iops: 5000, probedFor: { iops: 4000, mibPerS: 20 } }, 'pass'],
+  [{ sizeBytes: 4 * GIB, iops: 5000, probedFor: { iops: 400, mibPerS: 20 } }, 'inconclusive'],
+  // As earlier releases saved it.
+  [undefined, 'inconclusive'],
+])('a probed volume with %j: %s', (volume, verdict) => {
+  const judged = judgeDisk({ ...probed(), ...(volume && { volume }) }, NEED);
+  expect([judged.verdict, mayCarry(judged)]).toEqual([verdict, verdict !== 'fail']);
 });
 
 it.each<[DiskModel, string, string]>([
@@ -70,7 +95,9 @@ it.each<[DiskModel, string, string]>([
   [probed(2, 2, 900), 'fail', 'stands still'],
   [{ ...probed(), stalls: { everyS: 60, lengthMs: 900 } }, 'fail', 'stands still'],
   [{ ...probed(), objection: { verdict: 'fail', text: 'slow commits' } }, 'fail', 'slow commits'],
-  [findDiskModel('nvme-plp'), 'pass', 'fitted'],
+  [findDiskModel('gp3'), 'pass', 'fitted'],
+  [findDiskModel('nvme-plp'), 'inconclusive', 'class'],
+  [findDiskModel('nvme-consumer'), 'inconclusive', '0.24 to 11.7 ms'],
 ])('judges the latency of a model: %#', (model, verdict, text) => {
   expect(judgeModel(model)).toEqual({ verdict, text: expect.stringContaining(text) as string });
 });

@@ -2,6 +2,7 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { alerts, dashboard, prometheusRuleText, rulesText } from '../../diagnose/alerts.ts';
+import { answered } from '../../report/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { label } from '../../tasks/label-option.ts';
 import { limitOption } from '../../tasks/limit-option.ts';
@@ -53,7 +54,7 @@ export const alertsCommand = defineCommand({
       'prometheus-rule': () => prometheusRuleText(all, labels),
       grafana: () => jsonText(dashboard(all)),
     };
-    stdout.write(json ? jsonText({ schemaVersion: 1, kind: 'alerts', alerts: all }) : texts[format]());
+    stdout.write(json ? jsonText(answered({ schemaVersion: 1, kind: 'alerts', alerts: all })) : texts[format]());
     return Promise.resolve(EXIT.done);
   },
 });

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { EXIT } from '../../../common/platform/process.ts';
 import { clusterTask, LOCAL_CLUSTER_OPTIONS } from '../../tasks/cluster.ts';
+import { answered } from '../../report/index.ts';
 import { defineCommand } from '../command.ts';
 import { print } from '../print.ts';
 
@@ -19,7 +20,7 @@ export const clusterCommand = defineCommand({
     const { stop, ...cluster } = await clusterTask(args, context);
     try {
       // One line, so that a script can read it while the cluster runs.
-      if (args.json) stdout.write(`${JSON.stringify(cluster)}\n`);
+      if (args.json) stdout.write(`${JSON.stringify(answered(cluster))}\n`);
       else await print(cluster, args, context);
       if (!signal.aborted) await once(signal, 'abort');
       log.info('stopping the members');

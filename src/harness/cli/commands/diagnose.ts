@@ -1,7 +1,7 @@
 /** `etcdmark diagnose`: names what makes a running cluster slow or change its leader, only by reading. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { render, renderText } from '../../report/index.ts';
+import { answered, render, renderText } from '../../report/index.ts';
 import { DIAGNOSE_OPTIONS, diagnoseTask, watchCauses } from '../../tasks/diagnose.ts';
 import { toggle } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
@@ -40,7 +40,7 @@ export const diagnoseCommand = defineCommand({
     context.lowerPriority?.();
     if (args.watch) {
       await watchCauses(args, context, (change) => {
-        context.stdout.write(args.json ? `${JSON.stringify(change)}\n` : renderText(change));
+        context.stdout.write(args.json ? `${JSON.stringify(answered(change))}\n` : renderText(change));
       });
       return EXIT.interrupted;
     }

@@ -2,19 +2,20 @@
 import { EXIT } from '../../../common/platform/process.ts';
 import { planSettingsText } from '../../capacity/index.ts';
 import { SETTING_FORMATS } from '../../judge/index.ts';
-import { render } from '../../report/index.ts';
+import { answered, render } from '../../report/index.ts';
 import { oneOf, option } from '../../tasks/options.ts';
 import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';
 import { planTask } from '../../tasks/plan.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { outputFile } from '../outputs.ts';
+import { DETAILS_OPTION } from '../print.ts';
 
 export const planCommand = defineCommand({
   name: 'plan',
   summary: 'Compute the database, memory and disk that etcd needs for a cluster',
   examples: [
     ['plan --apiserver ~/.kube/config', 'For your cluster, from the metrics of its kube-apiserver'],
-    ['plan --nodes 500 --pods 20000', 'For a cluster that does not exist yet, with usual objects'],
+    ['plan --nodes 500 --provider aws', 'For a new cluster: the volume and the machine types'],
     ['plan --nodes 500 --pods 20000 --what-if nodes=5000,pods=150000', 'The same cluster after it has grown'],
     ['plan --nodes 100 --object secrets=40000:5kB --disk gp3,disk.json', 'With known objects, for two disks'],
     ['plan --prometheus http://prometheus:9090', 'With the growth and the peaks of the last 30 days'],
@@ -23,14 +24,17 @@ export const planCommand = defineCommand({
   options: {
     ...PLAN_OPTIONS,
     format: option('--format', oneOf(SETTING_FORMATS), 'Print only the settings of etcd, ready to paste'),
+    details: DETAILS_OPTION,
     output: outputFile('--output', 'Write a page with charts to this new file'),
   },
   run: async (args, context) => {
     const { stdout, textOptions } = context;
     const plan = await planTask(args, context);
     const text =
-      args.format === undefined ? await render(plan, 'text', textOptions) : planSettingsText(plan, args.format);
-    stdout.write(args.json ? jsonText(plan) : text);
+      args.format === undefined
+        ? await render(plan, 'text', { ...textOptions, summary: !args.details })
+        : planSettingsText(plan, args.format);
+    stdout.write(args.json ? jsonText(answered(plan)) : text);
     if (args.output !== undefined) {
       await context.save('--output', args.output, await render(plan, 'html'));
       if (!args.json) stdout.write(`\nReport: ${args.output}\n`);

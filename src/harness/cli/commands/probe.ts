@@ -8,11 +8,11 @@ import { render } from '../../report/index.ts';
 import { faultOf } from '../../results/run/index.ts';
 import { probesOf } from '../../store/bundles.ts';
 import { addToHistory, historyWith } from '../../store/probe-history.ts';
-import { option, text, toggle, wholeNumber } from '../../tasks/options.ts';
+import { option, text, wholeNumber } from '../../tasks/options.ts';
 import { PROBE_OPTIONS, probedPaths, probeTask } from '../../tasks/probe.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { writes, outputFile } from '../outputs.ts';
-import { print } from '../print.ts';
+import { DETAILS_OPTION, print } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
 
 /** The minute of a default probe, and its start. */
@@ -23,7 +23,8 @@ export const probeCommand = defineCommand({
   summary: 'Test whether the disk under each path is fast enough for the WAL of etcd',
   examples: [
     ['probe /var/lib/etcd', 'One disk; exit code 0 for pass, 99 for fail, 3 for inconclusive'],
-    ['probe --database-size 4GB --endurance 600TB .', 'Also whether it is large enough, and how long the drive lasts'],
+    ['probe --nodes 300 --database-size 4GB .', 'For your cluster, and whether the volume is large enough'],
+    ['probe /mnt/etcd --plan plan.json --require-mount', 'Accept a new volume against the output of plan --json'],
     ['probe /mnt/a /mnt/b', 'Two disks, ranked'],
     ['probe --recipe fio-2300 --with-fio .', 'The well-known fio test, with fio itself for comparison'],
     ['probe --recipe together .', 'Which other work (image pull, logs, defragmentation) makes fsync too slow'],
@@ -38,7 +39,7 @@ export const probeCommand = defineCommand({
       'Wait as long as N probes take, so that hosts that start together take turns',
       '0',
     ),
-    details: toggle('--details', 'Also show all latencies, the disk, the reasons and the warnings'),
+    details: DETAILS_OPTION,
     history: writes(
       'directory',
       option('--history', text('DIRECTORY'), 'Store the probe in this directory and show earlier ones of the disk'),
@@ -74,9 +75,14 @@ export const probeCommand = defineCommand({
     }
     const result = probesOf(probes);
     const history = args.history === undefined ? undefined : await historyWith(args.history, probes, warn);
-    const { details } = args;
+    const { details, quiet } = args;
     // Printed before it is stored, because the disk may be full by now.
-    await print(args.json ? result : { ...result, history }, args, context, { brief: !details, details });
+    await print(
+      args.json ? result : { ...result, history },
+      args,
+      context,
+      details ? { details } : { brief: quiet, summary: !quiet },
+    );
     await keeper.end(args.history === undefined ? probes : []);
     if (args.history !== undefined) await addToHistory(args.history, probes);
     if (args.report !== undefined) {

@@ -1,13 +1,15 @@
 /** `etcdmark report`: renders stored results again, without measuring. */
 import { dirname, join, relative } from 'node:path';
+import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { historyOf } from '../../judge/gate/history.ts';
 import type { Result } from '../../report/index.ts';
 import { combined } from '../../store/bundles.ts';
 import { isHistory, readHistory } from '../../store/history.ts';
+import { resultJsonSchema, SCHEMA_KINDS } from '../../store/json-schema.ts';
 import { readResult, runDirectoriesIn } from '../../store/read-result.ts';
-import { listOption, oneOf, option, required, text } from '../../tasks/options.ts';
-import { defineCommand } from '../command.ts';
+import { listOption, oneOf, option, text } from '../../tasks/options.ts';
+import { defineCommand, jsonText } from '../command.ts';
 import { outputFile } from '../outputs.ts';
 import { printOrSave } from '../print.ts';
 
@@ -23,20 +25,32 @@ export const reportCommand = defineCommand({
     ],
     ['report history/probe-*.json --output disk.html', 'Stored probes: one disk over time, or several disks ranked'],
     ['report RUN --format markdown', 'The summary for a CI step, on stdout'],
+    ['report --schema probe', 'The JSON Schema of what probe --json prints'],
   ],
   options: {
-    run: required(
-      listOption(
-        'run',
-        text('RUN'),
-        'Directories that run, assess or probe --history made, or files with what --json printed',
-      ),
+    run: listOption(
+      'run',
+      text('RUN'),
+      'Directories that run, assess or probe --history made, or files with what --json printed',
     ),
     format: option('--format', oneOf(['html', 'markdown', 'text']), 'Default: text on a terminal, otherwise html'),
     output: outputFile('--output', 'Write to this new file instead of stdout'),
+    schema: option(
+      '--schema',
+      oneOf(SCHEMA_KINDS, 'KIND'),
+      'Print the JSON Schema of a kind of result, such as probe or plan',
+    ),
   },
   run: async (args, context) => {
     const { run: paths, json } = args;
+    if (args.schema !== undefined) {
+      if (paths.length > 0) throw new UsageError(`--schema reads no result: remove ${paths[0]}`);
+      const schema = jsonText(resultJsonSchema(args.schema));
+      if (args.output === undefined) context.stdout.write(schema);
+      else await context.save('--output', args.output, schema);
+      return EXIT.done;
+    }
+    if (paths.length === 0) throw new UsageError('RUN is missing: name a stored result, see etcdmark report --help');
     const output = json ? undefined : args.output;
     const result = await resultAt(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
     const format = args.format ?? (output === undefined && context.stdout.isTTY === true ? 'text' : 'html');

@@ -23,6 +23,7 @@ import {
 } from '../../runbook/runbooks.ts';
 import { listOption, oneOf, option, text, toggle, type Kind } from '../../tasks/options.ts';
 import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/target-options.ts';
+import { answered } from '../../report/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { print } from '../print.ts';
 import { definedOf } from '../../../common/base/defined.ts';
@@ -140,7 +141,7 @@ export const runbookCommand = defineCommand({
       (args.json ? stderr : stdout).write(`${pasteable(line)}\n`);
     };
     await runSteps(runbook, { connection, cluster, clock, signal, onLine });
-    if (args.json) stdout.write(jsonText({ schemaVersion: 1, kind: 'runbook', name, done }));
+    if (args.json) stdout.write(jsonText(answered({ schemaVersion: 1, kind: 'runbook', name, done })));
     return EXIT.done;
   },
 });

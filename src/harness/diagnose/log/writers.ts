@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
-import type { MemberInfo } from '../../judge/diagnosis/timeline.ts';
+import type { MemberInfo } from '../../judge/diagnosis/schema.ts';
 import type { Identity } from './messages.ts';
 
 export interface Writer extends Identity {

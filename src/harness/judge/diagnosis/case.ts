@@ -6,33 +6,8 @@ import type { Rule } from '../rule.ts';
 import type { Thresholds } from '../thresholds.ts';
 import { addBuckets, longestMs, type Buckets } from '../../results/run/buckets.ts';
 import { ofKind, type MemberEvent } from './events.ts';
-import type { MemberInfo, MemberSample, Timeline } from './timeline.ts';
-
-export type Cause =
-  | 'disk'
-  | 'disk-neighbour'
-  | 'cpu'
-  | 'memory'
-  | 'network'
-  | 'pause'
-  | 'timeouts'
-  | 'quota'
-  | 'clients'
-  | 'corrupt'
-  | 'none'
-  | 'unknown';
-
-export interface Answer {
-  readonly cause: Cause;
-  readonly member?: string;
-  /** The answer in one or two sentences, with its figures. */
-  readonly text: string;
-  readonly evidence: readonly string[];
-  /** What to do, the first step first. */
-  readonly steps: readonly string[];
-  /** Every cause that was found, the answer first. Early releases did not store it. */
-  readonly causes?: readonly Pick<Answer, 'cause' | 'member' | 'text'>[];
-}
+import type { MemberSample, Timeline } from './timeline.ts';
+import type { Answer, MemberInfo } from './schema.ts';
 
 export interface Found extends Answer {
   /** `text` continues a sentence such as "Not the disk: ", which depends on all that was found. */

@@ -2,7 +2,8 @@
 import { applyRules } from '../rule.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { caseOf } from './case.ts';
-import type { Check, CheckRule } from './checks/check.ts';
+import type { CheckRule } from './checks/check.ts';
+import type { Check } from './schema.ts';
 import { compaction, fragmentation, growth, objects, quota } from './checks/database.ts';
 import { clocks, diskSpeed, hugePages, schedulers, swap } from './checks/machines.ts';
 import { electionTimeout, followerLag, leaderChanges, memberCount, versions } from './checks/members.ts';

@@ -1,62 +1,18 @@
-/** The result of a diagnosis as it is stored. */
+/** Puts a diagnosis together from the timelines of its sources. */
 import { instantMs } from '../../../common/base/instant.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Thresholds } from '../thresholds.ts';
-import type { Environment, Verdict } from '../../results/run/index.ts';
-import { caseOf, isWatched, quotaShare, type Case, type Observed, type Answer, type Cause } from './case.ts';
+import type { Verdict } from '../../results/run/index.ts';
+import { caseOf, isWatched, quotaShare, type Case, type Observed } from './case.ts';
+import type { Cause, Diagnosis, DiagnosisSeries, MemberFigures } from './schema.ts';
 import { findCause } from './cause.ts';
 import { checksOf } from './checks.ts';
-import type { Check } from './checks/check.ts';
 import { longestMs, quantileUnderMs } from '../../results/run/buckets.ts';
 import type { ClusterFacts } from './facts.ts';
-import { incidentOf, type Incident } from './incident.ts';
-import { eventEvidence, summarizeLogs, type LogSummary } from './log-summary.ts';
+import { incidentOf } from './incident.ts';
+import { eventEvidence, summarizeLogs } from './log-summary.ts';
 import { mergeTimelines } from './merge.ts';
-import type { MemberInfo, Timeline } from './timeline.ts';
-
-/** What one member showed during the watch. What it did not report is absent. */
-export interface MemberFigures {
-  readonly name: string;
-  readonly role: 'leader' | 'follower' | 'no answer' | 'unknown';
-  readonly version?: string | undefined;
-  readonly slowestAnswerMs?: number | undefined;
-  readonly syncs?: number | undefined;
-  /** etcd's histogram only tells bounds. */
-  readonly syncP99UnderMs?: number | undefined;
-  /** 0 if all syncs are in the first bucket. */
-  readonly longestSyncOverMs?: number | undefined;
-  readonly databaseBytes?: number | undefined;
-  readonly quotaShare?: number | undefined;
-}
-
-/** `t`: seconds from the start; negative for the time before a live watch. */
-export interface DiagnosisSeries {
-  /** The longest WAL sync of each member in each sample with a sync. */
-  readonly longestSyncs: readonly { readonly t: number; readonly member: string; readonly ms: number }[];
-  readonly leaderChanges: readonly { readonly t: number }[];
-}
-
-export interface Diagnosis extends Answer {
-  readonly schemaVersion: 1;
-  readonly kind: 'diagnosis';
-  readonly verdict: Verdict;
-  readonly checks: readonly Check[];
-  readonly members: readonly MemberInfo[];
-  /** Both are absent in documents of older releases. */
-  readonly memberFigures?: readonly MemberFigures[];
-  readonly series?: DiagnosisSeries;
-  /** Absent if no source has clock times. */
-  readonly incident?: Incident;
-  /** What was read besides a live cluster, in words. */
-  readonly sources?: readonly string[];
-  /** Of the live watch; without one, of all sources. */
-  readonly startedAt: string;
-  readonly durationS: number;
-  readonly partial: boolean;
-  readonly log?: LogSummary;
-  readonly command: string;
-  readonly environment: Environment;
-}
+import type { Timeline } from './timeline.ts';
 
 type About = Pick<Diagnosis, 'partial' | 'command' | 'environment'>;
 

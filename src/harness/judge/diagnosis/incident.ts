@@ -3,26 +3,7 @@ import type { Case, Observed } from './case.ts';
 import { pausesOf } from './causes/pause.ts';
 import { longestMs } from '../../results/run/buckets.ts';
 import { ofKind, type EventKind } from './events.ts';
-
-export const MARK_KINDS = ['still', 'disk', 'heartbeat', 'peer', 'request', 'error'] as const;
-export type MarkKind = (typeof MARK_KINDS)[number];
-
-export interface Mark {
-  readonly member: string;
-  readonly kind: MarkKind;
-  readonly t: number;
-  readonly endT: number;
-  /** 0 if unknown. */
-  readonly longestMs: number;
-}
-
-/** Its times are seconds from its own start, which is that of the earliest source. */
-export interface Incident {
-  readonly startedAt: string;
-  readonly durationS: number;
-  readonly marks: readonly Mark[];
-  readonly elections: readonly { readonly t: number; readonly isPlanned: boolean }[];
-}
+import { type Incident, MARK_KINDS, type Mark, type MarkKind } from './schema.ts';
 
 const EVENTS: Readonly<Record<MarkKind, readonly EventKind[]>> = {
   still: ['down', 'no-answer', 'restart', 'crash'],

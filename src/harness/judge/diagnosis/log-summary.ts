@@ -6,18 +6,7 @@ import type { Case } from './case.ts';
 import { atText, clockText } from './causes/phrases.ts';
 import { longestOf, ofKind, totalOf, TROUBLES, type TroubleKind } from './events.ts';
 import type { Timeline } from './timeline.ts';
-
-export interface LogSummary {
-  readonly lines: number;
-  /** The first and the last time stamp; undefined if no line has one. */
-  readonly from?: string;
-  readonly to?: string;
-  readonly slowSyncs: { readonly count: number; readonly longestMs: number };
-  readonly lateHeartbeats: number;
-  readonly elections: number;
-  readonly slowRequests: { readonly count: number; readonly longestMs: number; readonly longest?: string };
-  readonly clockDrifts: number;
-}
+import type { LogSummary } from './schema.ts';
 
 /** `logs` is the part of the case that came from logs. */
 export function summarizeLogs(logs: Timeline, { events }: Case): LogSummary {

@@ -4,32 +4,7 @@
  */
 import type { Buckets } from '../../results/run/buckets.ts';
 import type { MemberEvent } from './events.ts';
-
-export interface MemberInfo {
-  /** The name that the member has in the cluster; its endpoint if that is unknown. */
-  readonly name: string;
-  /** Empty if it was not watched live. */
-  readonly endpoint: string;
-  /** In hexadecimal, as etcd prints it. */
-  readonly id?: string;
-  readonly version?: string;
-  readonly isLearner?: boolean;
-  /** As its log tells. */
-  readonly electionMs?: number;
-  /** When its log begins, in seconds from the start. */
-  readonly loggedFromT?: number;
-  /** Only for a member on this machine. */
-  readonly local?: {
-    readonly pid: number;
-    readonly dataDirectory?: string;
-    /** Only with --wal-dir. */
-    readonly walDirectory?: string;
-    /** The disks under both directories. */
-    readonly disks: readonly string[];
-    readonly heartbeatMs?: number;
-    readonly electionMs?: number;
-  };
-}
+import type { MemberInfo } from './schema.ts';
 
 /** What happened in one member since its sample before. A figure that it does not report is absent. */
 export interface MemberSample {

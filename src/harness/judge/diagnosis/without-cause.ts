@@ -1,7 +1,8 @@
 /** The answer if no rule finds a cause. It is `none` only if the data could have shown trouble, and shows none. */
 import { countOf, formatMs } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import { earlierChanges, isWatched, median, type Answer, type Case } from './case.ts';
+import { earlierChanges, isWatched, median, type Case } from './case.ts';
+import type { Answer } from './schema.ts';
 import { isHeard, PAUSE_MS, silentS } from './causes/absence.ts';
 import { LEAST_READS } from './causes/network.ts';
 import { namesText, quoteText, spanText, syncText, timesText } from './causes/phrases.ts';

@@ -1,39 +1,12 @@
-/**
- * The database of a member that has been compacted before, so that bbolt's free pages lie all over the file.
- *
- * Source: strace of etcd 3.6.16 under ci-200-jobs, on the database of test/bench/support/aged-etcd.mjs. etcd's backend/backend.go and
- * mvcc/kvstore_compaction.go have the intervals.
- */
+/** Writes the database of an aged member, as judge/member-writes.ts describes it. */
 import type { DiskFile } from '../../../common/base/disk.ts';
 import type { Random } from '../../../common/base/random.ts';
-import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { BACKEND_COMMITS_PER_S, BATCH, GAP_PAGES, newPages, PAGE_BYTES } from '../../judge/member-writes.ts';
 import { COMMITTING, COMPACTING, UNCOMMITTED_BYTES } from './load.ts';
 import type { CommitsSpec, Compaction, DatabaseSpec, Load, Sample } from './load.ts';
-import { BACKEND_COMMITS_PER_S, type LoadContext, randomWriter } from './member-load.ts';
+import { type LoadContext, randomWriter } from './member-load.ts';
 
-export const PAGE_BYTES = 4096;
 const MIB = 1 << 20;
-/** Leaves are not full. */
-const LEAF_BYTES_PER_BYTE = 1.15;
-/** New leaves go into the gaps that the last compaction left. */
-const GAP_PAGES = 4;
-/** Each commit rewrites the last leaf and the pages above it. */
-const REWRITTEN_PAGES = [4, 1, 1, 1, 1, 1];
-/** A compaction reads 1,000 revisions, commits, and sleeps. In the trace, 470 of them were removed, which rewrote 150 leaves. */
-const BATCH = { revisions: 1000, removed: 470, sleepMs: 10, pages: Array.from({ length: 150 }, (_, i) => 2 + (i % 2)) };
-const DATABASE_BYTES_PER_REVISION = 3900;
-const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
-
-/** What a load leaves in a database: kube-apiserver keeps between one and two intervals of history. */
-export function historyBytes(bytesPerS: number): number {
-  return Math.ceil(2 * INTERVAL_S * bytesPerS * LEAF_BYTES_PER_BYTE);
-}
-
-/** A compaction reads the whole database, and removes as many revisions as were written in one interval. */
-export function compactionOf(databaseBytes: number, writesPerS: number): Pick<Compaction, 'batches' | 'rewrites'> {
-  const batches = Math.ceil(databaseBytes / DATABASE_BYTES_PER_REVISION / BATCH.revisions);
-  return { batches, rewrites: Math.min(batches, Math.ceil((writesPerS * INTERVAL_S) / BATCH.removed)) };
-}
 
 /** Each commit of a compaction: the pages that it rewrites, and the pause after it. etcd commits a batch with deletions twice. */
 function* commitsOf({ batches, rewrites }: Compaction): Generator<{ pages: readonly number[]; pauseMs: number }> {
@@ -81,14 +54,6 @@ export function commitsLoad({ backend, compaction }: CommitsSpec, { nowMs, rando
     },
     close: () => file.close(),
   };
-}
-
-/** The runs of adjacent pages that hold so many new bytes. */
-function newPages(bytes: number): number[] {
-  if (bytes === 0) return [];
-  const pages = Math.ceil((bytes * LEAF_BYTES_PER_BYTE) / PAGE_BYTES);
-  const length = Math.ceil(pages / GAP_PAGES);
-  return [...REWRITTEN_PAGES, ...Array.from({ length }, (_, i) => Math.min(GAP_PAGES, pages - i * GAP_PAGES))];
 }
 
 /** Writes each run of pages at a random place, or all at `page`. Returns the bytes. */

@@ -18,7 +18,7 @@ import {
 import { latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
 import { commitLog } from './commit-log.ts';
 import { compactionWeight, weighedLatency } from './compaction-weight.ts';
-import { PAGE_BYTES } from './database-load.ts';
+import { PAGE_BYTES } from '../../judge/member-writes.ts';
 import type { CommitsSpec, LoadRunner, LoadSpec, RunningLoad, SampleBatch } from './load.ts';
 import { sampleStore } from './sample-store.ts';
 import { isStall, stallLog } from './stall-log.ts';

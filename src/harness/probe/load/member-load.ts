@@ -105,8 +105,6 @@ export function randomWriter(random: Random): (file: DiskFile, bytes: number, of
   };
 }
 
-export const BACKEND_COMMITS_PER_S = 10;
-
 /** Writes pages all over a file, because bbolt uses free pages wherever they are, and then syncs once. */
 export function pagesLoad(spec: PagesSpec, { nowMs, random, files }: LoadContext): Load {
   const file = files.take(0);

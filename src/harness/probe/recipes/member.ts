@@ -5,10 +5,11 @@ import { DEFAULT_THRESHOLDS, isNearLimit } from '../../judge/index.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { writeChains, type WriteChain } from '../../workload/index.ts';
 import { loadProfile } from '../../profiles/load.ts';
-import { compactionOf, historyBytes } from '../load/database-load.ts';
+import { compactionOf, historyBytes } from '../../judge/member-writes.ts';
 import { type CommitsSpec, MOST_GROUP_BYTES, type Schedule } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { KUBERNETES_RECORD_SIZES, sizeSampler } from '../load/record-sizes.ts';
+import { plannedChains } from './planned-load.ts';
 import { appendResult, loadSpec, measureOptions, WAL_BYTES, walShape } from './recipe.ts';
 import type { Recipe, RecipeContext } from './recipe.ts';
 import { DATABASE_FILE_BYTES, fillDatabaseFile, measureTraits, TRAITS_BYTES } from './traits.ts';
@@ -34,15 +35,17 @@ export const member: Recipe = {
     'uses the disk as one member does: WAL syncs as a load makes them due, database commits, and a compaction',
   neededBytes: WAL_BYTES + MOST_GROUP_BYTES + DATABASE_FILE_BYTES + TRAITS_BYTES,
   durationS: MINUTE_S,
-  options: ['profile', 'ratePerS', 'recordSizes', 'enduranceBytes'],
+  options: ['profile', 'plan', 'ratePerS', 'recordSizes', 'enduranceBytes'],
   run: async (context) => {
     const { options, budget, durationS } = context;
     const { name, ...schedule } = scheduleOf(context);
     const load = { ...definedOf({ name }), ...ratesOf(schedule) };
-    const databaseBytes = options.cluster?.databaseBytes ?? historyBytes(load.bytesPerS);
+    const databaseBytes = options.plan?.databaseBytes ?? options.cluster?.databaseBytes ?? historyBytes(load.bytesPerS);
     // An etcd may be on the disk, also one that a container cannot see.
     const isGentle = (options.ratePerS ?? Infinity) <= LIVE_RATE_PER_S;
-    const commits = isGentle ? undefined : await commitsShape(context, databaseBytes, load.writesPerS);
+    // A planned burst comes in every minute of a probe, but is too rare to add to the history.
+    const { writesPerS } = options.plan ?? load;
+    const commits = isGentle ? undefined : await commitsShape(context, databaseBytes, writesPerS);
     const shape = walShape(context);
     const wal = { ...shape, schedule: { ...schedule, backend: commits?.backend } };
     const figuresOf = (main: Measurement) => ({
@@ -115,8 +118,12 @@ function scheduleOf({ options, durationS, nextSeed }: RecipeContext): Schedule &
     const chains = Array.from({ length: 10_000 }, (_, i) => ({ atMs: (i * 1000) / ratePerS, bytes: [nextSize()] }));
     return { chains, cycleMs: (chains.length * 1000) / ratePerS };
   }
-  const profile = options.profile ?? loadProfile(DEFAULT_PROFILE);
   const cycleMs = Math.max(1, Math.min(durationS, MINUTE_S)) * 1000;
+  if (options.plan !== undefined) {
+    const chains = withoutLongGaps(plannedChains(options.plan, cycleMs, seededRandom(nextSeed())), cycleMs);
+    return { name: 'the plan', cycleMs, chains };
+  }
+  const profile = options.profile ?? loadProfile(DEFAULT_PROFILE);
   const chains = withoutLongGaps(writeChains(profile, cycleMs, nextSeed()), cycleMs);
   if (recordSizes === undefined) return { name: profile.name, cycleMs, chains };
   const resized = chains.map(({ atMs, bytes }) => ({ atMs, bytes: bytes.map(nextSize) }));

@@ -1,5 +1,5 @@
 /** What a recipe is, and what recipes share. A new recipe is one file in this folder and one line in `index.ts`. */
-import type { Latency, Probe, StatedCluster, Verdict } from '../../results/run/index.ts';
+import type { Latency, PlannedNeeds, Probe, StatedCluster, Verdict } from '../../results/run/index.ts';
 import { isMeasured } from '../../results/run/index.ts';
 import { SEGMENT_BYTES } from '../../../common/api/limits.ts';
 import type { AppendSpec, LoadShape, LoadSpec, NeighbourName } from '../load/load.ts';
@@ -40,6 +40,8 @@ export interface Recipe {
 export interface RecipeOptions {
   /** The load whose writes are due; by default ci-200-jobs. */
   readonly profile?: Profile;
+  /** In place of a profile. */
+  readonly plan?: PlannedNeeds;
   /** Syncs started per second; by default each sync starts when the last one has ended. */
   readonly ratePerS?: number;
   /** Sizes of the WAL's records; by default those of Kubernetes. */

@@ -8,7 +8,7 @@ import { latencyOf } from '../../results/histogram.ts';
 import { formatMs, isMeasured, type Probe } from '../../results/run/index.ts';
 import { NEIGHBOURS, type AppendSpec, type LoadSpec, type NeighbourName, type RunningLoad } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
-import { BACKEND_COMMITS_PER_S } from '../load/member-load.ts';
+import { BACKEND_COMMITS_PER_S } from '../../judge/member-writes.ts';
 import { NEIGHBOUR_FILE_BYTES, neighbourSpec } from '../load/neighbour-load.ts';
 import { BACKEND_BYTES, backendShape } from './backend.ts';
 import { appendResult, loadSpec, measureOptions, WAL_BYTES, walShape } from './recipe.ts';

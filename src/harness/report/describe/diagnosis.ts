@@ -1,8 +1,7 @@
 /** Why a cluster is slow: the cause, what to do, the evidence and the checks. */
 import { isWatched } from '../../judge/diagnosis/case.ts';
-import type { Check } from '../../judge/diagnosis/checks/check.ts';
+import type { Check, Diagnosis } from '../../judge/diagnosis/schema.ts';
 import { OBJECTS } from '../../judge/diagnosis/checks/database.ts';
-import type { Diagnosis } from '../../judge/diagnosis/document.ts';
 import { countOf, formatBytes, formatMs, formatSeconds, formatShare } from '../../results/run/index.ts';
 import {
   answer,

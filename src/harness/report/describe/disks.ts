@@ -5,7 +5,7 @@ import { answer, type Blocks, detail, inShort, list, paragraph, section, table }
 import type { ReportOptions, ResultOf } from '../result.ts';
 import { ifKnown, joined } from './parts.ts';
 
-export const FAST_ENOUGH: Readonly<Record<Verdict, string>> = { pass: 'yes', inconclusive: 'unsure', fail: 'no' };
+const FAST_ENOUGH: Readonly<Record<Verdict, string>> = { pass: 'yes', inconclusive: 'inconclusive', fail: 'no' };
 
 export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportOptions): Blocks {
   const limit = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);

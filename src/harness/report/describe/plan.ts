@@ -1,9 +1,9 @@
 /** A capacity plan, from which a platform engineer can order disks and memory. */
-import { shellWord } from '../../../common/base/shell.ts';
+import { PROVIDERS } from '../../../common/disk-models/index.ts';
 import { type Estimate, GUIDE_SOURCE, type Plan } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import {
-  clusterFlags,
+  clusterText,
   countOf,
   formatBytes,
   formatCount,
@@ -19,6 +19,7 @@ import {
   chart,
   type DataTable,
   detail,
+  facts,
   folded,
   inShort,
   type Item,
@@ -30,33 +31,36 @@ import {
   table,
 } from '../blocks.ts';
 import { growthChart, monthsChart } from '../charts/growth.ts';
-import type { ResultOf } from '../result.ts';
+import type { ReportOptions, ResultOf } from '../result.ts';
 import { paceText } from './pace.ts';
 import { joined, reasonList } from './parts.ts';
-import { chosenIn, decision, diskChoice, settingsToPaste, shownDisks, usesAndOrder } from './plan-order.ts';
+import { chosenIn, decision, diskChoice, disksTable, shownDisks } from './plan-disks.ts';
+import { machineFact, needsInFull, needsInShort, settingsToPaste, volumeCheck } from './plan-order.ts';
 import { sum } from '../../results/stats/index.ts';
 
-export function describePlan(plan: ResultOf<'plan'>): Blocks {
+export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions): Blocks {
   if (!Object.hasOwn(plan, 'order')) return describeWithoutOrder(plan);
-  const { burstWritesPerS } = (plan.target ?? plan).order;
-  const load =
-    plan.profile === undefined
-      ? [`--rate ${Math.ceil(burstWritesPerS)}`, ...clusterFlags({ databaseBytes: plan.cluster?.databaseBytes })]
-      : [`--profile ${shellWord(plan.profile)}`, ...clusterFlags(plan.cluster)];
-  const decided = decision(plan);
+  const decided = { subject: 'Capacity plan', ...decision(plan) };
+  const warnings = list(plan.warnings.map((text) => ({ mark: 'warning', text })));
+  if (summary) {
+    return [
+      answer({ ...decided, figures: [] }),
+      needsInShort(plan),
+      facts([['Cluster', clusterInShort(plan)], ['Database', databaseInShort(plan)], machineFact(plan)]),
+      table(disksTable(shownDisks(plan).slice(0, DISKS_IN_SHORT), plan)),
+      warnings,
+      settingsToPaste(plan),
+      volumeCheck(plan),
+    ];
+  }
   const about = joined([plan.source, countOf(plan.members, 'member'), `planned on ${plan.horizon.from}`]);
   return [
-    answer({
-      subject: 'Capacity plan',
-      ...decided,
-      text: joined([decided.text, holdsForText(plan.cluster)], ' '),
-      about,
-    }),
-    list(plan.warnings.map((text) => ({ mark: 'warning', text }))),
+    answer({ ...decided, about, next: [holdsForText(plan.cluster) ?? []].flat() }),
+    warnings,
     paragraph(paceText(plan)),
     diskChoice(plan),
     settingsToPaste(plan),
-    usesAndOrder(plan),
+    needsInFull(plan),
     section(
       'Growth',
       paragraph(joined([planHeadline(plan), reachedText(plan), carriesText(plan)], ' ')),
@@ -70,8 +74,31 @@ export function describePlan(plan: ResultOf<'plan'>): Blocks {
       detail(sourcesOf(plan)),
       folded('All figures, with their ranges', allFigures(plan)),
     ),
-    section('Check each volume before etcd uses it', paste(`etcdmark probe ${load.join(' ')} /var/lib/etcd`)),
+    volumeCheck(plan),
   ];
+}
+
+const DISKS_IN_SHORT = 2;
+
+function clusterInShort(plan: Plan): string {
+  const { nodes, pods } = plan.target ?? plan;
+  const { parameters, peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
+  const size = plan.profile !== undefined && plan.cluster?.nodes === undefined ? {} : { nodes, pods: Math.round(pods) };
+  const write =
+    leastWriteMs && `a round trip of ${formatMs(peerRttMs)}, so a write takes at least ${formatMs(leastWriteMs)}`;
+  return joined(
+    [plan.profile, clusterText({ ...size, parameters }), countOf(plan.members, 'member'), write || undefined],
+    ', ',
+  );
+}
+
+function databaseInShort(plan: Plan): string {
+  const { databaseBytes, order } = plan.target ?? plan;
+  const later = `${formatBytes(order.databaseBytes.value)} in ${plan.horizon.until.slice(0, 7)} at ${formatShare(plan.growthPerMonth)} growth a month`;
+  return joined(
+    [`about ${formatBytes(databaseBytes.value)}`, order.databaseBytes.value > databaseBytes.value && later],
+    ', ',
+  );
 }
 
 /** Plans of earlier releases have only what a member uses. */
@@ -124,18 +151,22 @@ function inputsOf({ inputs }: Plan): Item[] {
 function sourcesOf(plan: Plan): Blocks {
   const disks = shownDisks(plan);
   const ofPrices = disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
+  const { provider } = (plan.target ?? plan).order.machine ?? {};
+  const ofMachines = [(provider && PROVIDERS[provider].source) ?? []].flat();
   return list(
-    [...new Set([...ofPrices, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE])].map((source) => {
-      const [, text = source, href] = /^(.*): (https?:\/\/\S+)$/.exec(source) ?? [];
-      return { text, href };
-    }),
+    [...new Set([...ofPrices, ...ofMachines, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE])].map(
+      (source) => {
+        const [, text = source, href] = /^(.*): (https?:\/\/\S+)$/.exec(source) ?? [];
+        return { text, href };
+      },
+    ),
   );
 }
 
 function maintenanceText(plan: Plan): string {
   const { databaseBytes, defragmentS, catchUpS, restoreS } = (plan.target ?? plan).order;
   const time = ({ value }: Estimate): string => formatSeconds(Number(value.toPrecision(2)));
-  return `In ${plan.horizon.until.slice(0, 7)}, with ${formatBytes(databaseBytes.value)} on the ordered disk, a defragmentation stops a member for about ${time(defragmentS)}, a new member catches up in ${time(catchUpS)}, and a restore takes ${time(restoreS)}.`;
+  return `In ${plan.horizon.until.slice(0, 7)}, with ${formatBytes(databaseBytes.value)} on the recommended disk, a defragmentation stops a member for about ${time(defragmentS)}, a new member catches up in ${time(catchUpS)}, and a restore takes ${time(restoreS)}.`;
 }
 
 function rangeText({ low, high }: Estimate, format: (value: number) => string): string {
@@ -150,18 +181,19 @@ function planHeadline(plan: Plan): string {
   return `${who} an etcd database of about ${formatBytes(databaseBytes.value)} (${rangeText(databaseBytes, formatBytes)}).`;
 }
 
-const AT_LIMIT: Readonly<Record<Plan['carries']['limit'], string>> = {
-  database: 'with more, its database is too large',
-  load: 'with more, it misses the latency objective of the run',
-  disk: 'with more, it needs a faster volume',
-};
-
+/** Only a run shows that etcd stands a load. The other limits are computed. */
 function carriesText(plan: Plan): string | undefined {
   const { nodes, pods, limit } = plan.carries;
   if (nodes.value === 0 || (limit !== 'load' && chosenIn(plan)?.verdict !== 'pass')) return undefined;
   const round = (value: number): string => formatCount(Number(value.toPrecision(2)));
-  const who = limit === 'database' && plan.disks.length !== 1 ? 'One etcd carries' : 'This disk and cluster carry';
-  return `${who} about ${round(nodes.value)} nodes and ${round(pods.value)} pods of this kind (${rangeText(nodes, round)} nodes): ${AT_LIMIT[limit]}.`;
+  const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods of this kind (${rangeText(nodes, round)} nodes)`;
+  const untested = 'No load of that size was tested.';
+  return {
+    load: `This disk and cluster carry ${size}: with more, they miss the latency objective of the run.`,
+    disk: `This volume falls below the minimum at ${size}. ${untested}`,
+    database: `The database becomes too large at ${size}. ${untested}`,
+    kubernetes: `By size alone, the database fits up to the ${round(nodes.value)} nodes of this kind that Kubernetes supports. ${untested}`,
+  }[limit];
 }
 
 type Row = readonly [

@@ -60,7 +60,7 @@ export function probeHeadline(probe: Probe): string {
   return joined([probeAnswer(probe), holdsForText(probe.cluster), scopeText(probe)], ' ');
 }
 
-export function probeAnswer(probe: Probe): string {
+function probeAnswer(probe: Probe): string {
   const { verdict, checks = [], decidedBy, cause } = probe;
   const deciding = checks.find(({ id }) => id === decidedBy);
   const obstacle = obstacleOf(probe);
@@ -82,7 +82,7 @@ function isAtLimit({ durationS = 0 }: Probe): boolean {
   return durationS >= DEFAULT_THRESHOLDS.alertWindow.value - 1;
 }
 
-function neighbourText({ phases = [], method }: Probe): string | undefined {
+export function neighbourText({ phases = [], method }: Probe): string | undefined {
   const [, alone, ...others] = phases;
   if (alone === undefined) return undefined;
   if (method?.judgedBeside !== undefined) {
@@ -93,7 +93,7 @@ function neighbourText({ phases = [], method }: Probe): string | undefined {
   return `${['That is without neighbours', ...effects].join('; ')}.`;
 }
 
-export function scopeText({
+function scopeText({
   verdict,
   load,
   stalls,
@@ -208,7 +208,7 @@ export function probeRemarks(probe: Probe | undefined): string {
     : joined([...remarks.map(({ text }) => text), probe && POWER_LOSS], ' ');
 }
 
-function hasHiccup({ stalls, longestSync }: Probe): boolean {
+export function hasHiccup({ stalls, longestSync }: Probe): boolean {
   return Boolean(longestSync ?? stalls?.count);
 }
 

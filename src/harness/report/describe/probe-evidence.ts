@@ -47,7 +47,7 @@ export function probeEvidence(probe: Probe): Blocks {
 }
 
 /** Says how reliable a p99.9 is. */
-export function samplesAboveP999({ count }: Latency): string {
+function samplesAboveP999({ count }: Latency): string {
   return count < 1000 ? 'too few samples' : `${formatCount(Math.floor(count / 1000))} samples are above it`;
 }
 

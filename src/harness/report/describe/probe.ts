@@ -1,86 +1,42 @@
 /** One disk probe, and the history of its disk. */
 import { probeTimeouts } from '../../judge/index.ts';
-import {
-  findRecipe,
-  fioText,
-  historyKey,
-  judgedLatency,
-  judgedName,
-  recipeView,
-  volumeHistory,
-} from '../../probe/index.ts';
-import {
-  countOf,
-  formatCount,
-  formatInstant,
-  formatMs,
-  formatRate,
-  formatSeconds,
-  holdsForText,
-  isMeasured,
-  type Probe,
-} from '../../results/run/index.ts';
-import {
-  answer,
-  type Blocks,
-  chart,
-  detail,
-  type Figure,
-  inShort,
-  line,
-  note,
-  paragraph,
-  section,
-  table,
-} from '../blocks.ts';
+import { findRecipe, fioText, historyKey, recipeView, volumeHistory } from '../../probe/index.ts';
+import { formatCount, formatInstant, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
+import { answer, type Blocks, chart, detail, inShort, line, note, paragraph, section, table } from '../blocks.ts';
 import { historyChart } from '../charts/history.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
 import { settingsSection } from './advice.ts';
 import { ifKnown, joined, machineText, reasonList, runAgain } from './parts.ts';
-import {
-  budgetOf,
-  howToDecide,
-  intervalText,
-  p99Verdict,
-  probeAnswer,
-  probeReasons,
-  probeRemarks,
-  probeVerdictLine,
-  scopeText,
-} from './probe-answer.ts';
+import { budgetOf, probeReasons, probeRemarks, probeVerdictLine } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
-import { probeEvidence, samplesAboveP999 } from './probe-evidence.ts';
+import { probeEvidence } from './probe-evidence.ts';
+import { probeSummary } from './probe-summary.ts';
 
-export function describeProbe(probe: ResultOf<'probe'>, { brief }: ReportOptions = {}): Blocks {
-  const { path, volume, verdict, partial, startedAt, environment, history = [] } = probe;
+export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, details }: ReportOptions = {}): Blocks {
+  const { path, volume, partial, startedAt, environment, history = [] } = probe;
   const { table: ofRecipe, reasons = [] } = recipeView(probe);
   const recipe = findRecipe(probe.recipe ?? 'wal');
   const about = joined([machineText(environment), path, volume.device, volume.filesystem, volume.class]);
-  const scope = joined([holdsForText(probe.cluster), scopeText(probe)], ' ') || undefined;
-  const inFull = (blocks: Blocks): Blocks => (brief ? detail(blocks) : blocks);
+  const head = { subject: 'Disk probe', ...probeSummary(probe), partial };
+  const isShort = brief === true || summary === true;
+  const inFull = (blocks: Blocks): Blocks => (isShort ? detail(blocks) : blocks);
   const why = section(
     'Why',
     paragraph(recipe && `Recipe ${recipe.name}: ${recipe.description}.`),
     reasonList(probeReasons(probe)),
-    detail(paragraph(howToDecide(probe))),
     note(probeRemarks(probe)),
   );
   return [
-    detail(
-      answer({
-        subject: 'Disk probe',
-        verdict,
-        text: probeAnswer(probe),
-        second: scope === undefined ? undefined : { text: scope },
-        partial,
-        about,
-        startedAt,
-        figures: figuresOf(probe),
-      }),
-    ),
-    inShort(line(probeVerdictLine(probe))),
+    detail(answer({ ...head, about, startedAt })),
+    // Scripts read this line.
+    inShort(summary || details ? answer(head) : line(probeVerdictLine(probe))),
     inFull(capacityFacts(probe)),
-    brief && inShort([reasons.map(({ text }) => line(text)), line(fioText(probe)), table(ofRecipe)]),
+    isShort &&
+      inShort([
+        reasons.map(({ text }) => (brief ? line(text) : paragraph(text))),
+        (brief ? line : paragraph)(fioText(probe)),
+        table(ofRecipe),
+      ]),
     inFull(why),
     settingsSection(probeTimeouts(probe)),
     historySection(probe, history),
@@ -109,36 +65,4 @@ export function historySection(probe: Probe, stored: readonly Probe[]): Blocks {
   };
   const overTime = chart('history', () => historyChart(rows, budgetOf(probe), probe.path, data), table(data));
   return section(`History of ${probe.path} (${rows.length})`, overTime);
-}
-
-function figuresOf(probe: Probe): Figure[] {
-  const { maxRateWithinBudgetPerS: maxRatePerS, durationS = 0 } = probe;
-  const latency = judgedLatency(probe);
-  if (!isMeasured(latency)) return [];
-  const figures: Figure[] = [
-    {
-      label: `${judgedName(probe)} p99`,
-      value: formatMs(latency.p99),
-      note: intervalText(probe),
-      verdict: p99Verdict(probe),
-    },
-    { label: 'Median', value: formatMs(latency.p50), note: 'half are faster' },
-    { label: 'p99.9', value: formatMs(latency.p999), note: samplesAboveP999(latency) },
-    {
-      label: 'Maximum',
-      value: formatMs(latency.max),
-      note: `of ${countOf(latency.count, 'sample')}`,
-      ...(probe.decidedBy === 'stall' && { verdict: probe.verdict }),
-    },
-  ];
-  if (maxRatePerS !== undefined && maxRatePerS !== null) {
-    figures.push({ label: 'Highest rate', value: formatRate(maxRatePerS), note: 'within the budget' });
-  } else if (durationS > 0) {
-    figures.push({
-      label: 'Rate',
-      value: formatRate(latency.count / durationS),
-      note: `for ${formatSeconds(durationS)}`,
-    });
-  }
-  return figures;
 }

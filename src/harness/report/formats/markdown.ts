@@ -55,7 +55,20 @@ function blockText(block: Block, level: number): string {
 }
 
 function answerText(block: AnswerBlock): string {
-  const { verdict, text, namesVerdict, partial, second, about = '', startedAt, figures = [] } = block;
+  const {
+    verdict,
+    text,
+    namesVerdict,
+    partial,
+    second,
+    about = '',
+    startedAt,
+    figures = [],
+    checks = [],
+    notes = [],
+    next = [],
+  } = block;
+  const checked = checks.map(({ mark, name, value, limit }) => [{ mark, text: name }, value, limit]);
   const rows = figures.map(({ label, value, note }) => [label, { title: value, text: '' }, note]);
   return paragraphs([
     `## ${cellText({ mark: verdict, text: verdict && namesVerdict ? `${MARKS[verdict].word}: ${text}` : text })}`,
@@ -64,6 +77,9 @@ function answerText(block: AnswerBlock): string {
       .filter(Boolean)
       .join(', '),
     rows.length > 0 ? tableText({ columns: ['Figure', 'Value', ''], rows, words: true }) : '',
+    checked.length > 0 ? tableText({ columns: ['Check', 'Result', ''], rows: checked, words: true }) : '',
+    blockText({ type: 'list', items: notes }, 0),
+    ...next.map(escaped),
   ]);
 }
 

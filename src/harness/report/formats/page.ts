@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { projectText } from '../../../common/platform/process.ts';
 import { formatInstant } from '../../results/run/index.ts';
-import type { AnswerBlock, Block, Card, Cell, DataTable, Figure, Item, Mark, Section } from '../blocks.ts';
+import type { AnswerBlock, Block, Card, Cell, CheckRow, DataTable, Figure, Item, Mark, Section } from '../blocks.ts';
 import { itemOf, MARKS } from '../blocks.ts';
 import { type Chart, draw, type LegendEntry, variableOf } from '../charts/draw.ts';
 import { html, type Html, type HtmlValue, trusted } from '../html.ts';
@@ -67,9 +67,7 @@ async function blockHtml(block: Block, place: Place): Promise<HtmlValue> {
     case 'paste':
       return html`<pre class="command" tabindex="0"><code>${pasteable(block.text)}</code></pre>`;
     case 'list':
-      return html`<ul class="reasons">
-        ${block.items.map((item) => html`<li>${sign(item.mark ?? 'info')}<span>${itemHtml(item)}</span></li>`)}
-      </ul>`;
+      return listHtml(block.items);
     case 'steps':
       return html`<ol class="actions">
         ${block.items.map((item) => html`<li>${itemHtml(item)}</li>`)}
@@ -123,7 +121,18 @@ function itemHtml({ title, text, aside, href }: Item): HtmlValue {
 const LONG_ANSWER = /^(?=.{150})(.{40,}?\.) (\p{Lu}.*)$/su;
 
 function answerHtml(block: AnswerBlock, isFirst: boolean): Html {
-  const { subject, verdict, text, partial, second, startedAt, figures = [] } = block;
+  const {
+    subject,
+    verdict,
+    text,
+    partial,
+    second,
+    startedAt,
+    figures = [],
+    checks = [],
+    notes = [],
+    next = [],
+  } = block;
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
   const [, headline = text, rest] = LONG_ANSWER.exec(text) ?? [];
   const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${MARKS[verdict].word}`;
@@ -138,7 +147,30 @@ function answerHtml(block: AnswerBlock, isFirst: boolean): Html {
     ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}${rest !== undefined && html`<p class="second">${prose(rest)}</p>`}
     ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`}
     ${about && html`<p class="target">${prose(about)}</p>`} ${tiles}
+    ${
+      checks.length > 0 &&
+      html`<table class="checks">
+        <tbody>
+          ${checks.map(checkHtml)}
+        </tbody>
+      </table>`
+    }
+    ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
   </header>`;
+}
+
+function checkHtml({ mark, name, value, limit }: CheckRow): Html {
+  return html`<tr>
+    <th scope="row">${sign(mark)}${prose(name)}</th>
+    <td>${prose(value)}</td>
+    <td>${prose(limit)}</td>
+  </tr>`;
+}
+
+function listHtml(items: readonly Item[]): Html {
+  return html`<ul class="reasons">
+    ${items.map((item) => html`<li>${sign(item.mark ?? 'info')}<span>${itemHtml(item)}</span></li>`)}
+  </ul>`;
 }
 
 function figureHtml({ label, value, note, verdict }: Figure): Html {

@@ -3,6 +3,7 @@ import {
   type AnswerBlock,
   type Block,
   type Cell,
+  type CheckRow,
   type DataTable,
   type Item,
   itemOf,
@@ -99,7 +100,18 @@ function itemText({ title, text, aside }: Item): string {
 }
 
 function answerLines(block: AnswerBlock, options: TextOptions): string[] {
-  const { verdict, text, namesVerdict, partial, second, about, figures = [] } = block;
+  const {
+    verdict,
+    text,
+    namesVerdict,
+    partial,
+    second,
+    about,
+    figures = [],
+    checks = [],
+    notes = [],
+    next = [],
+  } = block;
   const word = verdict && namesVerdict ? `${MARKS[verdict].word.toUpperCase()}  ` : '';
   const head = verdict ? `${MARKS[verdict].sign} ${word}` : '';
   const context = [about, partial && 'cut short'].filter(Boolean).join(', ');
@@ -109,9 +121,31 @@ function answerLines(block: AnswerBlock, options: TextOptions): string[] {
   if (figures.length > 0) lines.push('');
   for (const { label, value, note } of figures) {
     const figure = paint('bold', printable(value).padEnd(10), options);
-    lines.push(`  ${printable(label).padEnd(15)} ${figure} ${paint('dim', hanging(note, 29, options), options)}`);
+    lines.push(
+      `  ${printable(label).padEnd(15)} ${figure} ${paint('dim', hanging(note, 29, options), options)}`.trimEnd(),
+    );
   }
-  return lines;
+  const parts = [
+    checkLines(checks, options),
+    linesOf({ type: 'list', items: notes }, options),
+    next.map((step) => wrap(step, options.width)),
+  ];
+  return [...lines, ...parts.flatMap((part) => (part.length === 0 ? [] : ['', ...part]))];
+}
+
+const LEAST_LIMIT_COLUMNS = 20;
+
+function checkLines(checks: readonly CheckRow[], options: TextOptions): string[] {
+  const widthOf = (key: 'name' | 'value'): number =>
+    Math.max(0, ...checks.map((check) => printable(check[key]).length));
+  const [nameWidth, valueWidth] = [widthOf('name'), widthOf('value')];
+  const column = 4 + nameWidth + 2 + valueWidth + 2;
+  return checks.map(({ mark, name, value, limit }) => {
+    const head = `  ${sign(mark, options)}${printable(name).padEnd(nameWidth)}  ${printable(value).padEnd(valueWidth)}`;
+    return limit === ''
+      ? head.trimEnd()
+      : `${head}  ${paint('dim', hanging(limit, column, { ...options, width: Math.max(options.width, column + LEAST_LIMIT_COLUMNS) }), options)}`;
+  });
 }
 
 function cellText(cell: Cell = ''): string {

@@ -1,7 +1,6 @@
 /** The user's cluster, for which an answer holds. */
 import { z } from 'zod';
 import { definedOf } from '../../../common/base/defined.ts';
-import { shellWord } from '../../../common/base/shell.ts';
 import { countOf, formatBytes, formatMs } from './figures.ts';
 import { storedObject } from './stored-object.ts';
 
@@ -48,14 +47,4 @@ export function holdsForText(cluster: StatedCluster = {}): string | undefined {
     leastWriteMs && `With a round trip of ${formatMs(peerRttMs)}, a write takes at least ${formatMs(leastWriteMs)}.`,
   ];
   return sentences.filter(Boolean).join(' ') || undefined;
-}
-
-/** The flags that state this cluster, quoted for a shell. */
-export function clusterFlags({ nodes, pods, databaseBytes, parameters = {} }: StatedCluster = {}): string[] {
-  return [
-    nodes && `--nodes ${nodes}`,
-    pods && `--pods ${pods}`,
-    databaseBytes && `--database-size ${Math.ceil(databaseBytes / 1e6)}MB`,
-    ...Object.entries(parameters).map((pair) => `--set ${shellWord(pair.join('='))}`),
-  ].filter((words) => typeof words === 'string');
 }

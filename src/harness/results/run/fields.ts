@@ -1,6 +1,6 @@
 /** What the schemas of documents are made of. */
 import { z } from 'zod';
-import { EnvironmentSchema } from './probe.ts';
+import { ANSWER, EnvironmentSchema } from './probe.ts';
 import { storedObject } from './stored-object.ts';
 
 export { VerdictSchema as verdict } from './probe.ts';
@@ -25,8 +25,10 @@ export function fields<Type extends z.ZodType, Name extends string>(type: Type, 
 export function documentOf<Kind extends string, Shape extends z.ZodRawShape>(
   kind: Kind,
   shape: Shape,
-): z.ZodObject<{ schemaVersion: z.ZodLiteral<1>; kind: z.ZodLiteral<Kind> } & Shape> {
-  return storedObject({ schemaVersion: z.literal(1), kind: z.literal(kind), ...shape });
+): z.ZodObject<
+  { schemaVersion: z.ZodLiteral<1>; kind: z.ZodLiteral<Kind> } & Omit<typeof ANSWER, keyof Shape> & Shape
+> {
+  return storedObject({ schemaVersion: z.literal(1), kind: z.literal(kind), ...ANSWER, ...shape });
 }
 
 /** When, where and how a document was measured. `partial`: it was cut short. */

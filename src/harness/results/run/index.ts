@@ -10,10 +10,11 @@ export { emptyLatency, isMeasured, slowestOf, type Latency } from './latency.ts'
 export { PROBE_SCHEMA_VERSION, VERDICTS, worstVerdict } from './probe.ts';
 export type { Band, Environment, Probe, Verdict, Volume, Warning } from './probe.ts';
 export * from './figures.ts';
-export { clusterField, clusterFlags, clusterText, holdsForText, type StatedCluster } from './cluster.ts';
+export { clusterField, clusterText, holdsForText, type StatedCluster } from './cluster.ts';
 export { formatInstant, targetText } from './describe.ts';
 export { SEVERITIES, type Evidence, type Finding, type Recommendation } from './advice.ts';
 export { figureAt } from './metric.ts';
 export { faultOf, parseProbe, parseRun, serializeProbe, serializeRun } from './parse.ts';
 export { fullVolumeText, RUN_SCHEMA_VERSION, VOLUME_FULL, wrongAnswers } from './run.ts';
 export type * from './run.ts';
+export type { PlannedNeeds, ProbeCheck, Resources } from './probe.ts';

@@ -203,6 +203,38 @@ const CompactionSchema = storedObject({
   backendCommitMs: LatencySchema,
 });
 
+export const ResourcesSchema = storedObject({ sizeBytes: quantity, iops: quantity, mibPerS: quantity });
+export type Resources = z.infer<typeof ResourcesSchema>;
+
+/** What a plan asks of a volume at the end of its horizon. */
+const PlannedNeedsSchema = storedObject({
+  writesPerS: quantity,
+  walBytesPerS: quantity,
+  burstWritesPerS: quantity,
+  burstWalBytesPerS: quantity,
+  databaseBytes: quantity,
+  minimum: ResourcesSchema,
+});
+export type PlannedNeeds = z.infer<typeof PlannedNeedsSchema>;
+
+const CheckSchema = storedObject({
+  id: z.string(),
+  verdict: VerdictSchema,
+  text: z.string(),
+  source: z.string(),
+  /** In `unit`. A time must stay below `needed`, and anything else must reach it. Early releases did not store these. */
+  measured: quantity.optional(),
+  needed: quantity.optional(),
+  unit: z.enum(['ms', 'bytes', 'IOPS', 'MiB/s']).optional(),
+});
+export type ProbeCheck = z.infer<typeof CheckSchema>;
+
+/** What every result has beside its verdict, unless an early release stored it. */
+export const ANSWER = {
+  text: z.string().describe('The answer in words.').optional(),
+  reason: z.string().describe('ok, or a code for what decided.').optional(),
+};
+
 export const PROBE_SCHEMA_VERSION = 1;
 
 const BANDS = ['healthy', 'degraded', 'critical', 'emergency'] as const;
@@ -262,6 +294,7 @@ export const ProbeSchema = storedObject({
   /** The name of the recipe, such as `wal`; `fio` for results imported from fio. */
   recipe: z.string().optional(),
   verdict: VerdictSchema,
+  ...ANSWER,
   band: BandSchema,
   /** The time in fdatasync alone, as in etcd's metric. */
   walFsyncMs: LatencySchema,
@@ -290,6 +323,7 @@ export const ProbeSchema = storedObject({
   timeouts: z.array(RecommendationSchema).optional(),
   fio: FioFiguresSchema.optional(),
   cluster: StatedClusterSchema.optional(),
+  plan: PlannedNeedsSchema.optional(),
   load: ProbeLoadSchema.optional(),
   stalls: StallsSchema.optional(),
   /** The longest synced write of all steps of the recipe. `stalls` has only those of the judged step. */
@@ -309,9 +343,7 @@ export const ProbeSchema = storedObject({
   /** How long a write that comes at a random moment waits until it is durable. */
   writeWaitMs: LatencySchema.optional(),
   /** What was judged, the worst first. */
-  checks: z
-    .array(storedObject({ id: z.string(), verdict: VerdictSchema, text: z.string(), source: z.string() }))
-    .optional(),
+  checks: z.array(CheckSchema).optional(),
   /** The id of the check that decided against a pass; absent if the p99 decided. */
   decidedBy: z.string().optional(),
   /** Why the disk missed a limit, as a clause. */

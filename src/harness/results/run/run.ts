@@ -3,7 +3,7 @@ import { StatedClusterSchema } from './cluster.ts';
 import { LatencySchema } from './latency.ts';
 import { formatCount } from './figures.ts';
 import { PaceSchema, ThresholdSchema } from '../../workload/index.ts';
-import { EnvironmentSchema, ProbeSchema, VerdictSchema, VolumeSchema, WarningSchema } from './probe.ts';
+import { ANSWER, EnvironmentSchema, ProbeSchema, VerdictSchema, VolumeSchema, WarningSchema } from './probe.ts';
 import { storedObject } from './stored-object.ts';
 import { EvidenceSchema, FindingSchema, RecommendationSchema } from './advice.ts';
 
@@ -344,6 +344,7 @@ export const RunSchema = storedObject({
   durationS: seconds,
   partial: z.boolean(),
   verdict: VerdictSchema,
+  ...ANSWER,
   /** The decisive ones first. Early releases did not store them. */
   reasons: z.array(ReasonSchema).optional(),
   /** The command line, quoted for a POSIX shell. */

@@ -1,18 +1,9 @@
 /** The shape of a check. */
 import type { Rule } from '../../rule.ts';
-import type { Verdict } from '../../../results/run/index.ts';
 import type { Case } from '../case.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { MemberSample } from '../timeline.ts';
-
-export interface Check {
-  readonly name: string;
-  readonly verdict: Verdict;
-  readonly text: string;
-  readonly source: string;
-  /** It passes, but its name alone would promise too much. */
-  readonly isLimited?: boolean;
-}
+import type { Check } from '../schema.ts';
 
 interface Subject extends Case {
   readonly facts: ClusterFacts;

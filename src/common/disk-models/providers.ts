@@ -1,0 +1,106 @@
+/** What each provider offers for etcd: its disks, their list prices, and machines with the disk speed that they sustain without credits. */
+import type { PriceList, Volume } from './volume-types.ts';
+import { AWS_PRICES, MIB_PER_MB } from './volume-types.ts';
+
+export const PROVIDER_NAMES = ['aws', 'gcp', 'azure', 'metal'] as const;
+export type ProviderName = (typeof PROVIDER_NAMES)[number];
+
+export interface Machine extends Omit<Volume, 'sizeGiB'> {
+  readonly cpus: number;
+  readonly memoryBytes: number;
+}
+
+interface Provider {
+  readonly title: string;
+  /** The start of the names of its disks. */
+  readonly pattern: RegExp;
+  /** The choice of --provider. */
+  readonly disks: readonly string[];
+  readonly prices: PriceList;
+  /** Each from its smallest type up. */
+  readonly families: readonly (readonly (Machine & { readonly name: string })[])[];
+  readonly source?: string;
+}
+
+type Row = readonly [size: string | number, cpus: number, iops: number, throughput: number];
+
+/** All these types have 4 GiB for each CPU. */
+function family(
+  nameOf: (size: Row[0]) => string,
+  mibPerUnit: number,
+  rows: readonly Row[],
+): Provider['families'][number] {
+  return rows.map(([size, cpus, iops, throughput]) => ({
+    name: nameOf(size),
+    cpus,
+    memoryBytes: cpus * 4 * 2 ** 30,
+    iops,
+    mibPerS: throughput * mibPerUnit,
+  }));
+}
+
+const NO_PRICES: PriceList = { currency: 'USD', sources: [], disks: {} };
+
+export const PROVIDERS: Readonly<Record<ProviderName, Provider>> = {
+  aws: {
+    title: 'AWS',
+    pattern: /^(gp\d|io\d|instance-nvme)/,
+    disks: ['gp3', 'io2'],
+    prices: AWS_PRICES,
+    source:
+      'moto 5.2.7, baselines of EC2 types, read 2026-12: https://github.com/getmoto/moto/blob/master/moto/ec2/resources/instance_types.json',
+    // prettier-ignore
+    families: [
+      family((size) => `m7i.${size}`, MIB_PER_MB, [['large', 2, 3600, 81.25], ['xlarge', 4, 6000, 156.25], ['2xlarge', 8, 12_000, 312.5], ['4xlarge', 16, 20_000, 625], ['8xlarge', 32, 40_000, 1250], ['16xlarge', 64, 80_000, 2500]]),
+      family((size) => `m6in.${size}`, MIB_PER_MB, [['large', 2, 6250, 195.3], ['xlarge', 4, 12_500, 390.6], ['2xlarge', 8, 25_000, 781.2], ['4xlarge', 16, 50_000, 1562.5], ['8xlarge', 32, 100_000, 3125]]),
+    ],
+  },
+  gcp: {
+    title: 'Google Cloud',
+    pattern: /^(pd|hyperdisk)-/,
+    disks: ['pd-balanced', 'pd-ssd'],
+    prices: {
+      currency: 'USD',
+      region: 'Google Cloud us-central1',
+      asOf: 'undated, read 2026-12',
+      sources: [
+        'Cyclenerd, list prices of Google Cloud, read 2026-12: https://github.com/Cyclenerd/google-cloud-pricing-cost-calculator/blob/0166a59ebba7/pricing.yml',
+      ],
+      disks: { 'pd-balanced': { perGiB: 0.1 }, 'pd-ssd': { perGiB: 0.17 }, 'pd-standard': { perGiB: 0.04 } },
+    },
+    source:
+      'Google, write limits of N2 with pd-balanced, read 2026-12: https://github.com/GoogleCloudPlatform/gcpdiag/blob/9f84bc0ab7fd/gcpdiag/runbook/gce/disk_performance_benchmark/n-family.json',
+    // prettier-ignore
+    families: [
+      family((size) => `n2-standard-${size}`, 1, [[2, 2, 15_000, 240], [4, 4, 15_000, 240], [8, 8, 15_000, 800], [16, 16, 20_000, 1200], [32, 32, 50_000, 1200], [64, 64, 80_000, 1200]]),
+    ],
+  },
+  azure: {
+    title: 'Azure',
+    pattern: /^azure-/,
+    disks: ['azure-premium-v2', 'azure-p20', 'azure-p30'],
+    prices: NO_PRICES,
+    source:
+      'Microsoft, uncached limits of Dsv6 with Premium SSD, 2024-07: https://github.com/MicrosoftDocs/azure-compute-docs/blob/2a2fd2974b5d/articles/virtual-machines/sizes/general-purpose/dsv6-series.md',
+    // prettier-ignore
+    families: [
+      family((size) => `Standard_D${size}s_v6`, MIB_PER_MB, [[2, 2, 3750, 106], [4, 4, 6400, 212], [8, 8, 12_800, 424], [16, 16, 25_600, 848], [32, 32, 51_200, 1696], [64, 64, 102_400, 3392]]),
+    ],
+  },
+  metal: { title: 'bare metal', pattern: /^(nvme-|sata-|hdd)/, disks: ['nvme-plp'], prices: NO_PRICES, families: [] },
+};
+
+/** Undefined unless all these disks come from one provider. */
+export function providerOf(diskNames: readonly string[]): ProviderName | undefined {
+  if (diskNames.length === 0) return undefined;
+  return PROVIDER_NAMES.find((provider) => diskNames.every((name) => PROVIDERS[provider].pattern.test(name)));
+}
+
+/** The smallest type of each family that has all of this, the smaller one first. */
+export function machinesFor(provider: ProviderName, need: Machine): string[] {
+  const keys = ['cpus', 'memoryBytes', 'iops', 'mibPerS'] as const;
+  return PROVIDERS[provider].families
+    .flatMap((types) => types.find((type) => keys.every((key) => type[key] >= need[key])) ?? [])
+    .sort((a, b) => a.cpus - b.cpus)
+    .map(({ name }) => name);
+}

@@ -1,0 +1,24 @@
+/** What a volume is accepted against. */
+import { diskNeed } from '../judge/index.ts';
+import type { PlannedNeeds } from '../results/run/index.ts';
+import type { Plan } from './document.ts';
+
+/** The load at the end of the plan. Plans of earlier releases have no minimum, so theirs follows from their load. */
+export function plannedNeeds(plan: Plan): PlannedNeeds {
+  const { order, pods, quotaBytes, ...today } = plan.target ?? plan;
+  const growth = (1 + plan.growthPerMonth) ** plan.horizon.months;
+  const load = {
+    writesPerS: growth * today.writesPerS.value,
+    walBytesPerS: growth * today.walBytesPerS.value,
+    databaseBytes: order.databaseBytes.value,
+  };
+  const burstFactor = load.writesPerS > 0 ? order.burstWritesPerS / load.writesPerS : 1;
+  const { sizeBytes, iops, mibPerS } =
+    order.minimum ?? diskNeed({ ...load, burstFactor, pods, quotaBytes: quotaBytes.value }).minimum;
+  return {
+    ...load,
+    burstWritesPerS: order.burstWritesPerS,
+    burstWalBytesPerS: order.burstBytesPerS / 2,
+    minimum: { sizeBytes, iops, mibPerS },
+  };
+}

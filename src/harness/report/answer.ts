@@ -1,0 +1,65 @@
+/** What a script reads first in a result: its answer in words, and a code for what decided it. */
+import { decisionOf, loadReasons, loadVerdict } from '../judge/index.ts';
+import { worstFirst } from '../judge/disk.ts';
+import type { Probe, Run } from '../results/run/index.ts';
+import { flat } from './blocks.ts';
+import { describe } from './render.ts';
+import type { Result } from './result.ts';
+
+/** A text that the result has stored stays. A profile is printed in the form of its file, which has no answer. */
+export function answered<Of extends Result>(result: Of): Of {
+  if (result.kind === 'profile') return result;
+  const { text, reason } = result as Pick<Probe, 'text' | 'reason'>;
+  const worded = (): string | undefined => flat(describe(result, {})).find((block) => block.type === 'answer')?.text;
+  return { ...result, text: text ?? worded(), reason: reason ?? reasonOf(result) };
+}
+
+const OK = 'ok';
+
+function reasonOf(result: Result): string {
+  if (!('verdict' in result) || result.verdict === undefined || result.verdict === 'pass') return OK;
+  switch (result.kind) {
+    case 'probe':
+      return probeReason(result);
+    case 'probes':
+      return probeReason(worstFirst(result.probes)[0]!);
+    case 'fleet': {
+      const { probe } = worstFirst(result.hosts)[0]!;
+      return probe ? probeReason(probe) : 'not-measured';
+    }
+    case 'run':
+      return runReason(result);
+    case 'disk-comparison':
+      return runReason(worstFirst(result.disks)[0]!.run);
+    case 'assessment': {
+      const decided = decisionOf(result.runs);
+      if (decided?.verdict === result.verdict) return 'probe' in decided ? probeReason(decided.probe) : decided.metric;
+      const failed = result.runs.find((run) => loadVerdict(run) === 'fail');
+      return failed ? runReason(failed) : 'not-measured';
+    }
+    case 'gate':
+      return (
+        result.results.find(({ action, verdict }) => action === 'fail' && verdict === result.verdict)?.metric ??
+        'not-measured'
+      );
+    case 'plan':
+      return (result.target ?? result).order.disk === null ? 'no-disk' : 'probe-first';
+    case 'diagnosis':
+      return result.cause;
+    case 'comparison':
+      return result.verdict === 'fail' ? 'worse' : 'undecided';
+    case 'gate-self-test':
+      return result.verdict === 'fail' ? 'false-alarm' : 'undecided';
+    case 'backup':
+      return result.verdict === 'fail' ? 'bad-backup' : 'not-checked';
+  }
+}
+
+function probeReason({ warnings, decidedBy = 'wal-fsync' }: Probe): string {
+  return warnings.find(({ rulesOutVerdict }) => rulesOutVerdict)?.code ?? decidedBy;
+}
+
+function runReason(run: Run): string {
+  if (run.disk?.verdict === run.verdict) return probeReason(run.disk);
+  return loadReasons(run)[0]?.metric ?? 'not-measured';
+}

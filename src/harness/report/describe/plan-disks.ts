@@ -1,0 +1,175 @@
+/** The decision of a plan: which disk to take and why, and what it costs. */
+import type { Offer, Plan } from '../../capacity/index.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import { countOf, formatBytes, formatCount, formatMs } from '../../results/run/index.ts';
+import {
+  type AnswerBlock,
+  type Blocks,
+  type DataTable,
+  folded,
+  inShort,
+  list,
+  paragraph,
+  section,
+  table,
+} from '../blocks.ts';
+import { joined } from './parts.ts';
+
+const LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
+/** More disks are folded away. */
+const MOST_DISKS = 5;
+export const OR = new Intl.ListFormat('en-GB', { type: 'disjunction' });
+
+export function chosenIn(plan: Plan): Offer | undefined {
+  const { disks, order } = plan.target ?? plan;
+  return disks.find(({ name }) => name === order.disk);
+}
+
+function money(amount: number | null, { prices: { currency } }: Plan): string {
+  if (amount === null) return 'unknown';
+  const digits = amount.toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits: 2 });
+  return currency === 'USD' ? `$${digits}` : `${digits} ${currency}`;
+}
+
+export function speedText({ iops, mibPerS }: Pick<Plan['order'], 'iops' | 'mibPerS'>): string {
+  return `${formatCount(iops)} IOPS and ${formatCount(mibPerS)} MiB/s`;
+}
+
+/** A class of drives has no limits that one could order. */
+function volumeFigure(plan: Plan): { value: string; note: string } {
+  const { order, diskSizeBytes } = plan.target ?? plan;
+  const { sizeGiB = diskSizeBytes / 2 ** 30, iops = null, mibPerS = null } = chosenIn(plan) ?? {};
+  return {
+    value: formatBytes(sizeGiB * 2 ** 30),
+    note: speedText(iops === null || mibPerS === null ? order : { iops, mibPerS }),
+  };
+}
+
+export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'second' | 'figures'>> {
+  const { order, machineMemoryBytes, quotaBytes } = plan.target ?? plan;
+  const chosen = chosenIn(plan);
+  const price = chosen?.pricePerMonth ?? null;
+  const alert = plan.alertReached.value;
+  const figures = [
+    { label: 'Each volume', ...volumeFigure(plan) },
+    {
+      label: 'Monthly cost',
+      value: money(price, plan),
+      note: price === null ? '' : joined([countOf(plan.members, 'volume'), plan.prices.region, plan.prices.asOf], ', '),
+    },
+    {
+      label: 'Each machine',
+      value: `${order.cpus} CPUs`,
+      note: `${formatBytes(machineMemoryBytes)} of memory, for etcd alone`,
+    },
+    {
+      label: 'Quota',
+      value: formatBytes(quotaBytes.value),
+      note: alert === null ? 'no alert expected' : `alert expected in ${alert.slice(0, 7)}`,
+    },
+  ];
+  return { ...(chosen ? takeText(plan, chosen) : refusalText(plan)), figures };
+}
+
+type Worded = Required<Pick<AnswerBlock, 'verdict' | 'text' | 'second'>>;
+
+function refusalText(plan: Plan): Worded {
+  const { order, disks, diskSizeBytes } = plan.target ?? plan;
+  const [only, other] = disks;
+  if (only !== undefined && other === undefined) {
+    const verdict = only.verdict === 'fail' ? 'fail' : 'inconclusive';
+    return { verdict, text: 'This disk cannot be recommended.', second: { text: `${only.name}: ${only.text}.` } };
+  }
+  const text = `etcd needs ${formatBytes(diskSizeBytes)}, ${speedText(order)}, and an fsync p99 under ${LIMIT}.`;
+  const verdict = disks.every((disk) => disk.verdict === 'fail') ? 'fail' : 'inconclusive';
+  return { verdict, text: 'None of these disks can be recommended.', second: { text } };
+}
+
+function takeText(plan: Plan, { name, verdict, title, text, pricePerMonth: price }: Offer): Worded {
+  const { order, disks } = plan.target ?? plan;
+  const { tiedWith = [] } = order;
+  const until = plan.horizon.until.slice(0, 7);
+  const isCheaper = price !== null && disks.some((disk) => (disk.pricePerMonth ?? 0) > price);
+  const verb = verdict === 'pass' ? 'Take' : 'Try';
+  const take = disks.length > MOST_DISKS && title.startsWith('EBS') ? `On AWS, ${verb.toLowerCase()}` : verb;
+  const why =
+    tiedWith.length > 0
+      ? ': it is a tie, because nothing known tells them apart'
+      : verdict === 'pass'
+        ? `: it ${isCheaper ? 'is the cheapest disk known to carry' : 'carries'} this load until ${until}`
+        : `, and probe it first: its known limits are enough until ${until}`;
+  return { verdict, text: `${take} ${OR.format([name, ...tiedWith])}${why}.`, second: { text: `${title}: ${text}.` } };
+}
+
+/** The best first. Of the whole catalogue, only the choice and those with a price. */
+export function shownDisks(plan: Plan): Offer[] {
+  const { disks } = plan.target ?? plan;
+  const chosen = chosenIn(plan);
+  const others = disks.filter(
+    (disk) =>
+      disk !== chosen &&
+      (disks.length <= MOST_DISKS ||
+        (disk.meetsOrder && disk.pricePerMonth !== null && disk.pricePerMonth !== chosen?.pricePerMonth)),
+  );
+  return [...(chosen ? [chosen] : []), ...others].slice(0, MOST_DISKS);
+}
+
+export function diskChoice(plan: Plan): Blocks {
+  const { disks } = plan.target ?? plan;
+  const chosen = chosenIn(plan);
+  const shown = shownDisks(plan);
+  const rest = disks.filter((disk) => !shown.includes(disk));
+  const reasons = (some: readonly Offer[]): Blocks =>
+    list(
+      some.map((disk) => ({
+        mark: disk.verdict,
+        title: `${disk.name}:`,
+        text: joined([`${disk.text}.`, chosen && whenItPays(disk, chosen, plan)], ' '),
+      })),
+    );
+  const groups = (['pass', 'inconclusive', 'fail'] as const).flatMap((mark) => {
+    const names = rest.filter(({ verdict }) => verdict === mark).map(({ name }) => name);
+    return names.length === 0 ? [] : { mark, text: names.join(', ') };
+  });
+  return section(
+    'Which disk',
+    table(disksTable(shown, plan)),
+    reasons(disks.length > 1 ? shown.filter((disk) => disk !== chosen) : []),
+    rest.length > 0 && [
+      inShort(paragraph('Other disks; name yours with --disk:'), list(groups)),
+      folded(`${countOf(rest.length, 'other disk')}; name yours with --disk`, [
+        table(disksTable(rest, plan)),
+        reasons(rest),
+      ]),
+    ],
+  );
+}
+
+/** The cost comes first, so that a phone shows it. */
+export function disksTable(disks: readonly Offer[], plan: Plan): DataTable {
+  return {
+    columns: ['Disk', `Monthly cost, ${countOf(plan.members, 'volume')}`, 'Size', 'IOPS', 'Throughput'],
+    rows: disks.map(({ name, verdict, sizeGiB, iops, mibPerS, pricePerMonth }) => [
+      { mark: verdict, text: name },
+      money(pricePerMonth, plan),
+      formatBytes(sizeGiB * 2 ** 30),
+      iops === null ? '–' : formatCount(iops),
+      mibPerS === null ? '–' : `${formatCount(mibPerS)} MiB/s`,
+    ]),
+  };
+}
+
+function whenItPays(other: Offer, chosen: Offer, plan: Plan): string | undefined {
+  const more = (other.pricePerMonth ?? NaN) - (chosen.pricePerMonth ?? NaN);
+  if (!(more > 0) || !other.meetsOrder || other.verdict === 'fail') return undefined;
+  const gains = joined(
+    [
+      other.syncP99Ms < chosen.syncP99Ms ? `if your ${chosen.name} volume fails the probe` : undefined,
+      (other.durabilityPercent ?? 0) > (chosen.durabilityPercent ?? 100)
+        ? `if each volume must have a durability of ${other.durabilityPercent}% a year instead of ${chosen.durabilityPercent}%`
+        : undefined,
+    ],
+    ', or ',
+  );
+  return `It costs ${money(more, plan)} more a month, ${gains === '' ? 'for no known gain' : `which pays only ${gains}`}.`;
+}

@@ -1,0 +1,121 @@
+/** A volume against a plan: the probe and the plan give one answer. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../src/common/base/random.ts';
+import { serializeModel } from '../../../src/common/disk-models/index.ts';
+import { plannedNeeds } from '../../../src/harness/capacity/index.ts';
+import { plan as planOf, probe as probeOf, render } from '../../../src/harness/index.ts';
+import { judgeProbe } from '../../../src/harness/judge/index.ts';
+import { modelFromProbe } from '../../../src/harness/probe/index.ts';
+import { assertOwnMount } from '../../../src/harness/probe/own-mount.ts';
+import { plannedChains } from '../../../src/harness/probe/recipes/planned-load.ts';
+import { answered } from '../../../src/harness/report/index.ts';
+import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import type { Probe, Resources } from '../../../src/harness/results/run/index.ts';
+import { sum } from '../../../src/harness/results/stats/index.ts';
+import { runCli } from '../../support/cli.ts';
+import { recordedTree } from '../../support/recorded-tree.ts';
+import { buildProbe } from '../../support/run-builder.ts';
+import { observed } from '../judge/observations.ts';
+import { fileSaver, planned } from './planned.ts';
+
+const save = fileSaver();
+const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-acceptance-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const OBSERVED = observed('FIX');
+const PLAN = await planned('--nodes=300', '--disk=gp3');
+const NEEDS = plannedNeeds(PLAN);
+const FILE = save('plan.json', JSON.stringify(PLAN));
+
+/** A volume with fast syncs, as it is judged after a probe under the plan. */
+function probed({ sizeBytes, iops, mibPerS }: Resources, mountOptions: string[] = []): Probe {
+  const syncs = latencyOf(Array<number>(6000).fill(1));
+  const { path, volume, schemaVersion } = buildProbe();
+  const document = {
+    ...{ schemaVersion, kind: 'probe' as const, path, volume, durationS: 60, confidence: 0.95, budgetMs: 10, warnings: [] },
+    ...{ walFsyncMs: syncs, backendCommitMs: syncs, p99IntervalMs: [1, 1] as [number, number], plan: NEEDS },
+    database: { sizeBytes: NEEDS.databaseBytes, isGiven: true, roomBytes: sizeBytes },
+    traits: { busySyncMs: syncs, idleSyncMs: syncs, idleMs: 50, iops, bytesPerS: mibPerS * 2 ** 20 },
+  };
+  const facts = { ...OBSERVED.facts, mount: { filesystem: 'ext4', options: mountOptions } };
+  const main = { judgedMs: syncs, interval: { low: 1, high: 1 }, secondsToDecide: undefined };
+  return judgeProbe({ document, observations: { ...OBSERVED, facts }, main, hasOwnBudget: false });
+}
+
+describe.each([
+  ['the minimum', {}, [], 'pass', 'ok'],
+  ['half the size', { sizeBytes: NEEDS.minimum.sizeBytes / 2 }, [], 'fail', 'size'],
+  ['half the IOPS', { iops: NEEDS.minimum.iops / 2 }, [], 'fail', 'iops'],
+  ['half the throughput', { mibPerS: NEEDS.minimum.mibPerS / 2 }, [], 'fail', 'throughput'],
+  ['nearly the IOPS', { iops: NEEDS.minimum.iops * 0.9 }, [], 'inconclusive', 'iops'],
+  ['nobarrier', {}, ['nobarrier'], 'fail', 'safety'],
+])('a volume with %s', (_, has, options, verdict, reason) => {
+  const probe = probed({ ...NEEDS.minimum, ...has }, options);
+
+  it('gets its verdict, and a row for each need', async () => {
+    expect(answered(probe)).toMatchObject({ verdict, reason });
+    const rows = (await render(probe, 'text', { summary: true })).split('\n').filter((line) => /needs|limit/.test(line));
+    expect(rows).toHaveLength(7);
+    expect(rows[0]).toMatch({ pass: '✓', fail: '✗', inconclusive: '?' }[verdict]!);
+  });
+
+  it('gets the same verdict from the plan, by its model or its result', async () => {
+    const model = save('disk.json', serializeModel(modelFromProbe(probe, 'disk.json')));
+    expect((await planned('--nodes=300', '--disk', model)).verdict).toBe(verdict);
+    expect((await planOf({ nodes: 300, disk: [probe] })).disks).toMatchObject([{ name: probe.path, verdict }]);
+  });
+});
+
+it('lets a volume that is too small for one plan carry a smaller one', async () => {
+  const probe = probed({ ...NEEDS.minimum, iops: NEEDS.minimum.iops / 2 });
+  expect((await planOf({ nodes: 1, disk: probe })).verdict).toBe('pass');
+});
+
+it('sends the planned rate, and the planned burst for ten seconds of a minute', () => {
+  const chains = plannedChains(NEEDS, 60_000, seededRandom(1));
+  const burst = chains.filter(({ atMs }) => atMs >= 10_000 && atMs < 20_000);
+  expect(burst.length / 10 / NEEDS.burstWritesPerS).toBeCloseTo(1, 1);
+  expect((chains.length - burst.length) / 50 / NEEDS.writesPerS).toBeCloseTo(1, 1);
+  expect(sum(burst, ({ bytes }) => bytes[0]!) / 10 / NEEDS.burstWalBytesPerS).toBeCloseTo(1, 0);
+});
+
+it('gives a plan of an earlier release the same minimum', () => {
+  const { minimum: _, ...order } = PLAN.order;
+  expect(plannedNeeds({ ...PLAN, order }).minimum).toEqual(NEEDS.minimum);
+});
+
+it('does not pass a probe that was too short to measure IOPS and throughput', async () => {
+  const { checks, verdict, plan } = await probeOf({ path: folder, plan: PLAN, duration: '1s', liveEtcdAtRisk: true });
+  expect(plan).toEqual(NEEDS);
+  expect(verdict).not.toBe('pass');
+  expect(checks).toContainEqual(expect.objectContaining({ id: 'iops', verdict: 'inconclusive', needed: NEEDS.minimum.iops }));
+});
+
+it.each([
+  [['probe', '--plan', FILE, '--nodes=3'], 'remove --nodes'],
+  [['probe', '--plan', FILE, '--rate=3'], 'remove --rate'],
+  [['probe', '--plan', FILE, '--recipe=wal'], '--plan has no effect with --recipe wal'],
+  [['assess', '--plan', FILE, '--endpoints=127.0.0.1:1'], 'name its directory'],
+  [['probe', '--plan', save('probe.json', JSON.stringify(buildProbe()))], 'use the output of etcdmark plan --json'],
+  [['probe', '--plan', `${import.meta.dirname}/cases/plan-without-order.json`], 'make it again'],
+  [['probe', join(folder, 'not-mounted/etcd'), '--require-mount'], 'not on a mount of its own'],
+])('refuses %j', async (argv, message) => {
+  const { exitCode, stderr } = await runCli(argv);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
+});
+
+it.each([
+  ['', true],
+  ['etcd', true],
+  ['not-mounted/etcd', false],
+])('takes "%s" below a mount point for a mount of its own: %s', (below, isOwn) => {
+  const mountinfo = `1 0 0:1 / / rw - ext4 root rw\n2 1 0:2 / ${folder} rw - xfs data rw\n`;
+  const check = (text: string) => () =>
+    assertOwnMount(recordedTree({ files: { '/proc/self/mountinfo': text }, links: {} }), join(folder, below));
+  if (isOwn) expect(check(mountinfo)).not.toThrow();
+  else expect(check(mountinfo)).toThrow('mount the volume');
+  expect(check(mountinfo.split('\n')[0]!)).toThrow('mount the volume');
+});

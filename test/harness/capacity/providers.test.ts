@@ -1,0 +1,66 @@
+/** The choice within one provider, and the machine that passes on the speed of the volume. */
+import { expect, it } from 'vitest';
+import { machinesFor } from '../../../src/common/disk-models/index.ts';
+import { bestOf } from '../../../src/harness/capacity/disks.ts';
+import { render } from '../../../src/harness/index.ts';
+import { runCli } from '../../support/cli.ts';
+import { fileSaver, planned } from './planned.ts';
+
+const save = fileSaver();
+const SMALL = { cpus: 2, memoryBytes: 2 ** 31, iops: 3000, mibPerS: 40 };
+
+it.each([
+  ['aws', {}, ['m7i.large', 'm6in.large']],
+  // m7i.xlarge sustains 149 MiB/s.
+  ['aws', { cpus: 4, mibPerS: 175 }, ['m6in.xlarge', 'm7i.2xlarge']],
+  ['aws', { memoryBytes: 2 ** 35 }, ['m7i.2xlarge', 'm6in.2xlarge']],
+  ['gcp', { iops: 15_001 }, ['n2-standard-16']],
+  ['azure', { mibPerS: 106 }, ['Standard_D4s_v6']],
+  ['azure', { iops: 1e6 }, []],
+] as const)('names machines of %s for %j', (provider, need, types) => {
+  expect(machinesFor(provider, { ...SMALL, ...need })).toEqual(types);
+});
+
+it('chooses on Google Cloud by price, whichever disk is typed first', async () => {
+  const [one, other] = [await planned('--nodes=1', '--disk=pd-ssd,pd-balanced'), await planned('--nodes=1', '--provider=gcp')];
+  expect([one.order.disk, other.order.disk, one.prices.region]).toEqual(['pd-balanced', 'pd-balanced', 'Google Cloud us-central1']);
+  expect(bestOf(one.disks.toReversed())).toEqual(bestOf(one.disks));
+  // The latencies are only assumed.
+  expect(one).toMatchObject({ verdict: 'inconclusive', reason: 'probe-first' });
+});
+
+it('calls a tie a tie, and leaves an unknown price unknown', async () => {
+  const plan = await planned('--nodes=1', '--provider=azure');
+  expect([plan.order.disk, plan.order.tiedWith]).toEqual(['azure-p30', ['azure-premium-v2']]);
+  expect(plan.text).toMatch(/^Try azure-p30 or azure-premium-v2: it is a tie/);
+  expect(plan.disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([null, null, null]);
+});
+
+it('names power-loss protection and endurance for bare metal, and asks for a probe', async () => {
+  const plan = await planned('--profile=ci-200-jobs', '--provider=metal');
+  expect(plan.order.machine!.enduranceBytes).toBeGreaterThan(5 * plan.diskBytesPerS.value * 365 * 86_400);
+  expect(await render(plan, 'text', { summary: true, width: 110 })).toMatch(/^\? Try nvme-plp.*power-loss protection.* TBW/s);
+});
+
+it('refuses the disk of another provider', async () => {
+  const { exitCode, stderr } = await runCli(['plan', '--nodes=1', '--provider=gcp', '--disk=gp3']);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('gp3 is a disk of AWS')]);
+});
+
+it('reads the name of a price in any case, and warns of a misspelt one', async () => {
+  const prices = save('prices.yaml', 'disks: { GP3: { perGiB: 1 }, io-2: { perGiB: 1 } }');
+  const { disks, warnings } = await planned('--nodes=1', '--disk=gp3,io2', '--prices', prices);
+  expect(disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([30, null]);
+  expect(warnings).toEqual([expect.stringMatching(/price of io-2 .* write io2/)]);
+});
+
+it('does not ask a single node for 3,000 IOPS, and claims no more nodes than Kubernetes supports', async () => {
+  const { order, carries } = await planned('--nodes=1', '--pods=1');
+  expect([order.minimum!.iops < 1000, order.iops < 3000]).toEqual([true, true]);
+  expect([carries.limit, carries.nodes.high]).toEqual(['kubernetes', 5000]);
+});
+
+it('says why a profile has a smaller database than a usual cluster of its size', async () => {
+  const { warnings } = await planned('--profile=steady-state', '--nodes=300', '--disk=gp3');
+  expect(warnings.join()).toMatch(/usual Secrets.* a cluster of this size has 2\d\d MiB/);
+});
