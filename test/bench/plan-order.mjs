@@ -36,7 +36,10 @@ const TRIALS = {
     const probe = await onVolume(recommended, (path) => etcdmark('probe', path, '--plan', PLAN, '--save-model', model));
     const { verdict, reason, walFsyncMs, backendCommitMs, traits, durationS } = probe;
     const speed = `${Math.round(traits.iops)} IOPS, ${Math.round(traits.bytesPerS / 2 ** 20)} MiB/s`;
-    report(verdict === 'pass', `probe: ${verdict} (${reason}) after ${Math.round(durationS)} s, WAL / commit ${p99s([walFsyncMs, backendCommitMs])} ms, ${speed}`);
+    report(
+      verdict === 'pass',
+      `probe: ${verdict} (${reason}) after ${Math.round(durationS)} s, WAL / commit ${p99s([walFsyncMs, backendCommitMs])} ms, ${speed}`,
+    );
     const { disks } = await etcdmark('plan', '--nodes', nodes, '--disk', model);
     report(disks[0].verdict === verdict, `plan --disk: ${disks[0].verdict}`);
   },
@@ -50,8 +53,18 @@ const TRIALS = {
     ]);
     const profile = savedProfile({ writesPerS, valueBytes: burstWalBytesPerS / burstWritesPerS, phases });
     // The planned memory holds the database. A virtual machine may drop it from the page cache all the same.
-    const member = ['--etcd', ETCD, '--members', '1', '--etcd-flag=--memory-mlock', '--database-size', `${Math.ceil(databaseBytes)}B`];
-    const { server, total } = await onVolume(recommended, (path) => etcdmark('run', profile, ...member, '--data-root', path));
+    const member = [
+      '--etcd',
+      ETCD,
+      '--members',
+      '1',
+      '--etcd-flag=--memory-mlock',
+      '--database-size',
+      `${Math.ceil(databaseBytes)}B`,
+    ];
+    const { server, total } = await onVolume(recommended, (path) =>
+      etcdmark('run', profile, ...member, '--data-root', path),
+    );
     const latencies = [server.walFsyncMs, server.backendCommitMs, total.responseMs];
     const isMet = total.errors === 0 && latencies.every(({ p99 }, i) => p99 < LIMITS_MS[i]);
     report(isMet, `etcd: WAL / commit / response ${p99s(latencies)} ms, ${total.errors} errors`);
@@ -59,7 +72,9 @@ const TRIALS = {
   async halves({ plan, recommended }) {
     for (const [key, id] of Object.entries({ sizeBytes: 'size', iops: 'iops', mibPerS: 'throughput' })) {
       const volume = { ...recommended, [key]: plan.order.minimum[key] / 2 };
-      const { verdict, reason } = await onVolume(volume, (path) => etcdmark('probe', path, '--plan', PLAN, '--duration', '10s'));
+      const { verdict, reason } = await onVolume(volume, (path) =>
+        etcdmark('probe', path, '--plan', PLAN, '--duration', '10s'),
+      );
       report(verdict === 'fail' && reason === id, `half the ${id}: ${verdict} (${reason})`);
     }
   },

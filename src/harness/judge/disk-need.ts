@@ -48,8 +48,8 @@ const STORM = { writesPerS: 420, walBytesPerS: 2.5e6, pods: 1500 };
 const DEVICE_WRITES_PER_SYNC = 2.13;
 /** More writes than this share their syncs. Source: etcd's hardware guide, sequential IOPS for a heavy load. */
 const MOST_SYNCS_PER_S = 500;
-/** The syncs and etcd's own work need more than half of a limit. Source: test/bench/plan-order.mjs. */
-const HEADROOM = 2.5;
+/** The share of a latency limit that the wait for IOPS or throughput may take. The rest is for the syncs, and in a commit for etcd's own work. Source: test/bench/plan-order.mjs. */
+const WAIT_SHARE = { wal: 0.5, commit: 0.4 };
 /** Source: etcd's hardware guide has 10 MB/s for 100 MB and 100 MB/s for 1 GB. The longest time is assumed. */
 const COPY = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 /** The database, its copy during a defragmentation, and a snapshot. */
@@ -64,8 +64,8 @@ export function diskNeed(load: DiskLoad): DiskNeed {
   const share = rewritingShare(load);
   const { iops, mibPerS } = fastest([
     // A sync of the WAL may wait behind a whole commit.
-    speedFor(inBurst, walFsyncHealthyP99.value / HEADROOM),
-    share >= WELL_WITHIN_SHARE * SLOW_SHARE && speedFor(inCompaction, backendCommitP99.value / HEADROOM),
+    speedFor(inBurst, WAIT_SHARE.wal * walFsyncHealthyP99.value),
+    share >= WELL_WITHIN_SHARE * SLOW_SHARE && speedFor(inCompaction, WAIT_SHARE.commit * backendCommitP99.value),
   ]);
   const minimum = fastest([
     withWal(speedFor(inBurst, 1000 / BACKEND_COMMITS_PER_S), burstWritesPerS, burstWalBytesPerS),
@@ -100,7 +100,10 @@ function speedFor(runs: readonly number[], limitMs: number): Speed {
 function withWal({ iops, mibPerS }: Speed, writesPerS: number, walBytesPerS: number): Speed {
   const syncsPerS = Math.min(MOST_SYNCS_PER_S, writesPerS);
   // Each sync writes the last page of the WAL again.
-  return { iops: iops + DEVICE_WRITES_PER_SYNC * syncsPerS, mibPerS: mibPerS + (walBytesPerS + syncsPerS * PAGE_BYTES) / MIB };
+  return {
+    iops: iops + DEVICE_WRITES_PER_SYNC * syncsPerS,
+    mibPerS: mibPerS + (walBytesPerS + syncsPerS * PAGE_BYTES) / MIB,
+  };
 }
 
 function fastest(speeds: readonly (Speed | false)[]): Speed {

@@ -11,14 +11,21 @@ import { scratch } from './etcdmark.mjs';
  * @returns {string} the path of the profile
  */
 export function savedProfile({ writesPerS, valueBytes, phases, readsPerS = 0 }) {
-  const source = (model, perS) => ({ name: model, model, object: 'pod', arrivals: { kind: 'poisson', rate: `${perS.toFixed(2)}/s` } });
+  const source = (model, perS) => ({
+    name: model,
+    model,
+    object: 'pod',
+    arrivals: { kind: 'poisson', rate: `${perS.toFixed(2)}/s` },
+  });
   const profile = {
     schemaVersion: 1,
     name: 'planned',
     description: 'The load of a plan',
     warmup: '3s',
     phases,
-    objects: { pod: { resource: 'pods', count: 1000, preload: 1000, size: `${Math.ceil(valueBytes)}B`, entropy: 0.35 } },
+    objects: {
+      pod: { resource: 'pods', count: 1000, preload: 1000, size: `${Math.ceil(valueBytes)}B`, entropy: 0.35 },
+    },
     sources: [source('update', writesPerS), ...(readsPerS > 0 ? [source('get', readsPerS)] : [])],
     watches: [{ name: 'cache', object: 'pod', count: 2 }],
   };

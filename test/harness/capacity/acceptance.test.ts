@@ -25,7 +25,7 @@ const save = fileSaver();
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-acceptance-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const OBSERVED = observed('FIX');
+const OBSERVED = observed('aws-nitro-ebs');
 const PLAN = await planned('--nodes=300', '--disk=gp3');
 const NEEDS = plannedNeeds(PLAN);
 const FILE = save('plan.json', JSON.stringify(PLAN));
@@ -35,7 +35,16 @@ function probed({ sizeBytes, iops, mibPerS }: Resources, mountOptions: string[] 
   const syncs = latencyOf(Array<number>(6000).fill(1));
   const { path, volume, schemaVersion } = buildProbe();
   const document = {
-    ...{ schemaVersion, kind: 'probe' as const, path, volume, durationS: 60, confidence: 0.95, budgetMs: 10, warnings: [] },
+    ...{
+      schemaVersion,
+      kind: 'probe' as const,
+      path,
+      volume,
+      durationS: 60,
+      confidence: 0.95,
+      budgetMs: 10,
+      warnings: [],
+    },
     ...{ walFsyncMs: syncs, backendCommitMs: syncs, p99IntervalMs: [1, 1] as [number, number], plan: NEEDS },
     database: { sizeBytes: NEEDS.databaseBytes, isGiven: true, roomBytes: sizeBytes },
     traits: { busySyncMs: syncs, idleSyncMs: syncs, idleMs: 50, iops, bytesPerS: mibPerS * 2 ** 20 },
@@ -57,7 +66,7 @@ describe.each([
 
   it('gets its verdict, and a row for each need', async () => {
     expect(answered(probe)).toMatchObject({ verdict, reason });
-    const rows = (await render(probe, 'text', { summary: true })).split('\n').filter((line) => /needs|limit/.test(line));
+    const rows = (await render(probe, 'text', { summary: true })).split('\n').filter((line) => /^  [✓✗?] /.test(line));
     expect(rows).toHaveLength(7);
     expect(rows[0]).toMatch({ pass: '✓', fail: '✗', inconclusive: '?' }[verdict]!);
   });
@@ -91,7 +100,9 @@ it('does not pass a probe that was too short to measure IOPS and throughput', as
   const { checks, verdict, plan } = await probeOf({ path: folder, plan: PLAN, duration: '1s', liveEtcdAtRisk: true });
   expect(plan).toEqual(NEEDS);
   expect(verdict).not.toBe('pass');
-  expect(checks).toContainEqual(expect.objectContaining({ id: 'iops', verdict: 'inconclusive', needed: NEEDS.minimum.iops }));
+  expect(checks).toContainEqual(
+    expect.objectContaining({ id: 'iops', verdict: 'inconclusive', needed: NEEDS.minimum.iops }),
+  );
 });
 
 it.each([

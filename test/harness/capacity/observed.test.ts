@@ -91,7 +91,9 @@ describe('a running etcd', () => {
       const added = (7 * clock.nowMs()) / 1000;
       const events = Array.from({ length: 500 + added }, (_, i) => `/registry/events/a/e-${1000 + i}`);
       const found = ['/registry/leases/a', ...events].sort().filter((one) => one >= key && one < rangeEnd);
-      const kvs = found.slice(0, countOnly ? 0 : limit).map((one) => ({ key: one, value: value(9), version: one.includes('leases') ? 9000 : 1, createRevision: 1 }));
+      const kvs = found
+        .slice(0, countOnly ? 0 : limit)
+        .map((one) => ({ key: one, value: value(9), version: one.includes('leases') ? 9000 : 1, createRevision: 1 }));
       return Promise.resolve({ header: { revision: 10_000 + (27 * clock.nowMs()) / 1000 }, kvs, count: found.length });
     };
     const observing = observeEtcd({ range } as unknown as Parameters<typeof observeEtcd>[0], clock);

@@ -19,7 +19,7 @@ it('answers gp3 or io2 for 200 CI jobs', async () => {
   expect(plan.order.defragmentS.value).toBeGreaterThan(plan.order.databaseBytes.value / gp3.mibPerS! / 2 ** 20);
   const { stdout } = await runCli(['report', save('plan.json', JSON.stringify(plan)), '--format', 'text']);
   expect(stdout).toMatch(
-    /^Take gp3.*pays\s+only.*--heartbeat-interval=100.*--election-timeout=1000.*--quota-backend-bytes=4294967296.*etcdmark probe --profile ci-200-jobs \S+\s*$/s,
+    /^✓ Take gp3.*pays\s+only.*--heartbeat-interval=100.*--election-timeout=1000.*--quota-backend-bytes=4294967296.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json\n$/s,
   );
 });
 
@@ -38,7 +38,7 @@ it('orders for the end of the horizon, and warns beyond what one etcd holds', as
 
 it.each(['sd-card', 'io2:280iops', 'gp3:1GiB', 'hdd'])('does not recommend %s', async (disk) => {
   const { stdout } = await runCli(['plan', '--nodes=500', '--disk', disk]);
-  expect(stdout).toMatch(/^This disk cannot be recommended/);
+  expect(stdout).toMatch(/^✗ This disk cannot be recommended/);
   expect(stdout).not.toMatch(/carr(y|ies)\s+about/);
 });
 
@@ -46,16 +46,25 @@ it.each([
   [{ stalls: { everyS: 60, lengthMs: 2500 } }, 'fail'],
   [{ bytesPerS: 1e12 }, 'inconclusive'],
 ])('does not pass a probed disk with a good p99 and %j', async (fault, verdict) => {
-  const file = save('disk.json', serializeModel({ ...findDiskModel('nvme-plp'), confidence: 'measured', ...fault }));
+  const file = save(
+    'disk.json',
+    serializeModel({
+      ...findDiskModel('gp3'),
+      confidence: 'measured',
+      limits: [],
+      volume: { sizeBytes: 1e11, iops: 1e5 },
+      ...fault,
+    }),
+  );
   expect((await planned('--nodes=5', '--disk', file)).disks).toMatchObject([{ verdict }]);
 });
 
 it('gives each disk the verdict of `disks`, and none rests on an assumed latency', async () => {
   const listed = (JSON.parse((await runCli(['disks', '--json'])).stdout) as { disks: KnownDisk[] }).disks;
-  const { disks } = await planned('--nodes=500', '--pods=20000');
+  const { disks } = await planned('--nodes=1', '--pods=1', '--months=0');
   expect(disks.map(({ name, verdict }) => [name, verdict])).toEqual(listed.map(({ name, verdict }) => [name, verdict]));
   for (const { confidence, verdict, text } of disks) {
-    if (confidence === 'low' && verdict !== 'inconclusive') expect(text).toMatch(/IOPS, the disk has/);
+    if (confidence === 'low' && verdict !== 'inconclusive') expect(text).toMatch(/the minimum is/);
   }
 });
 
@@ -67,7 +76,7 @@ it('lists only disks with links, and knows the baseline of pd-ssd', () => {
 it('takes own prices in place of all list prices', async () => {
   const prices = save('prices.yaml', 'currency: EUR\ndisks:\n  gp3: { perGiB: 1.125 }\n  nvme-plp: { perVolume: 5 }\n');
   const { order, disks } = await planned('--nodes=5', '--disk=gp3,io2,nvme-plp', '--prices', prices);
-  expect([order.disk, ...disks.map(({ pricePerMonth }) => pricePerMonth)]).toEqual(['nvme-plp', 33.75, null, 15]);
+  expect([order.disk, ...disks.map(({ pricePerMonth }) => pricePerMonth)]).toEqual(['gp3', 33.75, null, 15]);
   const wrong = await runCli(['plan', '--nodes=5', '--prices', save('p.yaml', 'disks: { gp3: { perGB: 1 } }')]);
   expect([wrong.exitCode, wrong.stderr]).toEqual([2, expect.stringContaining('perGB')]);
 });

@@ -53,7 +53,7 @@ describe('makePlan', () => {
       ['hdd', 'fail'],
       ['azure-p4', 'fail'],
     ]);
-    expect(disks[2]!.text).toMatch(/IOPS, the disk has 120/);
+    expect(disks[2]!.text).toMatch(/has 120 IOPS/);
   });
 
   it('calls a disk too slow for its latency, however much it transfers', () => {

@@ -13,7 +13,9 @@ const RELEASES = join(import.meta.dirname, '../../golden/released');
 const stored = readdirSync(RELEASES, { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.json'))
   .map((name) => JSON.parse(readFileSync(join(RELEASES, name), 'utf8')) as object);
-const printed = JSON.parse(gunzipSync(readFileSync(join(import.meta.dirname, 'printed-by-087bb78.json.gz'))).toString()) as object[];
+const printed = JSON.parse(
+  gunzipSync(readFileSync(join(import.meta.dirname, 'printed-by-087bb78.json.gz'))).toString(),
+) as object[];
 const results = [...stored, ...printed] as { kind?: string; verdict?: string }[];
 
 it.each(SCHEMA_KINDS)('the schema of %s accepts the results of releases, but not an empty one', async (kind) => {

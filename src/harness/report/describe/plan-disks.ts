@@ -111,6 +111,10 @@ export function shownDisks(plan: Plan): Offer[] {
       (disks.length <= MOST_DISKS ||
         (disk.meetsOrder && disk.pricePerMonth !== null && disk.pricePerMonth !== chosen?.pricePerMonth)),
   );
+  others.sort(
+    (a, b) =>
+      Number(b.meetsOrder) - Number(a.meetsOrder) || (a.pricePerMonth ?? Infinity) - (b.pricePerMonth ?? Infinity) || 0,
+  );
   return [...(chosen ? [chosen] : []), ...others].slice(0, MOST_DISKS);
 }
 
