@@ -1,6 +1,6 @@
 // Accepts volumes against plans, with a real etcd as the judge.
 //
-//   npm run bench -- plan-order [--nodes 1,50,300] [--only probe,etcd,halves]
+//   npm run bench -- plan-order [--nodes 1,50,300] [--only probe,etcd,halves] [--minutes 5]
 //
 // probe: a volume that is limited to the recommendation must pass `probe --plan`, and `plan --disk` must agree with it.
 // etcd: one member with an aged database of the planned size must meet its limits there for five minutes, with a burst in each and one compaction.
@@ -16,7 +16,11 @@ import { savedProfile } from './support/planned-profile.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
 
 const { values: args } = parseArgs({
-  options: { nodes: { type: 'string', default: '1,50,300' }, only: { type: 'string', default: 'probe,etcd,halves' } },
+  options: {
+    nodes: { type: 'string', default: '1,50,300' },
+    only: { type: 'string', default: 'probe,etcd,halves' },
+    minutes: { type: 'string', default: '5' },
+  },
 });
 const PLAN = join(scratch, 'plan.json');
 const LIMITS_MS = [10, 25, 150];
@@ -45,8 +49,8 @@ const TRIALS = {
   },
   async etcd({ plan, recommended }) {
     const { writesPerS, burstWritesPerS, burstWalBytesPerS, databaseBytes } = plannedNeeds(plan);
-    // The compaction begins at 75 s, in a burst.
-    const phases = [0, 1, 2, 3, 4].flatMap((i) => [
+    // The compaction begins after a quarter of the time, which is in a burst if that is one or five minutes.
+    const phases = [...Array(Number(args.minutes)).keys()].flatMap((i) => [
       { name: `before-${i}`, kind: 'hold', duration: '10s' },
       { name: `burst-${i}`, kind: 'burst', duration: '10s', level: burstWritesPerS / writesPerS },
       { name: `after-${i}`, kind: 'hold', duration: '40s' },

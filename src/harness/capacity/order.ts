@@ -64,14 +64,14 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
   const offers = disks.map((disk) => offerOf(disk, { today, load, members: cluster.members, prices }));
   const [chosen, ...tied] = bestOf(offers);
   const needs = needsOf(cluster, overhead, (chosen?.mibPerS ?? need.mibPerS) * 2 ** 20);
-  const listBytes = COPIES_OF_LIST * Math.max(...uses.kinds.map(({ count, valueBytes }) => count * valueBytes));
+  const listBytes = growth * Math.max(...uses.kinds.map(({ count, valueBytes }) => count * valueBytes));
   // The log in memory has a fixed number of entries, so it does not grow with the cluster.
   const growingBytes = needsOf({ ...cluster, logEntries: 0 }, overhead).memoryBytes.value;
   const usedBytes = uses.memoryBytes.value + (growth - 1) * growingBytes;
   // A member that is being defragmented answers no list.
-  const memoryBytes = SYSTEM_BYTES + usedBytes + Math.max(growth * listBytes, databaseBytes.value);
+  const memoryBytes = SYSTEM_BYTES + usedBytes + Math.max(COPIES_OF_LIST * listBytes, databaseBytes.value);
   const machineMemoryBytes = 2 ** Math.ceil(Math.log2(memoryBytes));
-  const cpus = cpusFor(need.burstWritesPerS);
+  const cpus = cpusFor(need.burstWritesPerS, listBytes);
   // Each sync writes the last page of the WAL again.
   const writtenBytesPerYear = growth * (uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES) * YEAR_S;
   const provider =

@@ -49,7 +49,7 @@ const DEVICE_WRITES_PER_SYNC = 2.13;
 /** More writes than this share their syncs. Source: etcd's hardware guide, sequential IOPS for a heavy load. */
 const MOST_SYNCS_PER_S = 500;
 /** The share of a latency limit that the wait for IOPS or throughput may take. The rest is for the syncs, and in a commit for etcd's own work. Source: test/bench/plan-order.mjs. */
-const WAIT_SHARE = { wal: 0.5, commit: 0.4 };
+const WAIT_SHARE = { wal: 0.45, commit: 0.4 };
 /** Source: etcd's hardware guide has 10 MB/s for 100 MB and 100 MB/s for 1 GB. The longest time is assumed. */
 const COPY = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 /** The database, its copy during a defragmentation, and a snapshot. */

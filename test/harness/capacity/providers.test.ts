@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { machinesFor } from '../../../src/common/disk-models/index.ts';
 import { bestOf } from '../../../src/harness/capacity/disks.ts';
+import { cpusFor } from '../../../src/harness/capacity/machine.ts';
 import { render } from '../../../src/harness/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';
@@ -73,3 +74,15 @@ it('says why a profile has a smaller database than a usual cluster of its size',
   const { warnings } = await planned('--profile=steady-state', '--nodes=300', '--disk=gp3');
   expect(warnings.join()).toMatch(/usual Secrets.* a cluster of this size has 2\d\d MiB/);
 });
+
+it.each([
+  [400, 1e6, 1, 2],
+  [400, 2e8, 1, 4],
+  [5000, 1e6, 2, 4],
+  [7000, 2e9, 2, 8],
+])(
+  'bursts of %i writes/s and lists of %i bytes need %i CPUs, and get %i',
+  (writesPerS, listBytes, minimum, recommended) => {
+    expect(cpusFor(writesPerS, listBytes)).toEqual({ minimum, recommended });
+  },
+);
