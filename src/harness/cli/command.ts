@@ -23,6 +23,8 @@ export interface Command {
   /** Without the program's name: `run event-flood --members 1`. */
   readonly examples: readonly (readonly [line: string, what: string])[];
   readonly options: OptionTable;
+  /** The flags that `--help` lists first. */
+  readonly common?: readonly string[];
   /** `argv` is what follows the command's name. Resolves to the exit code. */
   readonly run: (argv: readonly string[], context: CliContext & Pick<TaskContext, 'presetFlags'>) => Promise<number>;
 }
@@ -41,7 +43,7 @@ export interface CommandContext extends CliContext, Pick<TaskContext, 'presetFla
 
 export const GLOBAL_OPTIONS = grouped('Options of every command', {
   json: toggle('--json', 'Print one JSON document on stdout instead of text'),
-  quiet: toggle('--quiet', 'Show no progress'),
+  quiet: toggle('--quiet', 'Show no progress; probe prints one line'),
   verbose: toggle('--verbose', 'Log each step to stderr as JSON lines'),
   color: toggle('--color', 'Print text without colour; the variable NO_COLOR does the same', true),
   debug: toggle('--debug', 'Show a stack trace with an error'),
@@ -52,6 +54,7 @@ export function defineCommand<Table extends OptionTable>(definition: {
   readonly summary: string;
   readonly examples: Command['examples'];
   readonly options: Table;
+  readonly common?: readonly string[];
   readonly run: (args: Values<Table> & Values<typeof GLOBAL_OPTIONS>, context: CommandContext) => Promise<number>;
 }): Command {
   const { name, run } = definition;

@@ -7,18 +7,41 @@ import { GLOBAL_OPTIONS, type Command } from './command.ts';
 const WIDTH = 100;
 /** Longer choices stand in the description. */
 const MOST_PLACEHOLDER_COLUMNS = 24;
-const PURPOSE = 'Tests whether a disk is good enough for etcd, and how etcd performs under Kubernetes load.';
+const PURPOSE = 'Qualifies disks for etcd, finds performance regressions in CI, and plans capacity.';
+
+/** The commands of the three jobs, with what each answers. */
+const JOBS = new Map([
+  ['probe', 'Qualify a disk'],
+  ['gate', 'Gate changes in CI'],
+  ['plan', 'Plan capacity'],
+]);
 
 export function programHelp(commands: readonly Command[]): Promise<string> {
   const help = helpOf('<command>', PURPOSE, []).scriptName('');
-  for (const { name, summary } of commands) help.command(name, summary);
+  const jobs = [...JOBS.keys()].flatMap((job) => commands.filter(({ name }) => name === job));
+  const column = Math.max(...[...JOBS.values()].map(({ length }) => length));
+  const starts = jobs.map(({ name, examples }) => `  ${JOBS.get(name)!.padEnd(column)}  etcdmark ${examples[0]![0]}`);
+  help.usage(`\nThe three jobs:\n${starts.join('\n')}`);
+  for (const { name, summary } of new Set([...jobs, ...commands])) help.command(name, summary);
   return help.epilogue("'etcdmark <command> --help' shows the options of a command, with examples.").getHelp();
 }
 
-export async function commandHelp({ name, summary, examples, options }: Command): Promise<string> {
-  const help = await helpOf(usage(name, options), `${summary}.`, Object.values(options)).getHelp();
+export async function commandHelp({ name, summary, examples, options, common }: Command): Promise<string> {
+  const help = await helpOf(usage(name, options), `${summary}.`, commonFirst(Object.values(options), common)).getHelp();
   // yargs would break an example into lines, which cannot be pasted.
   return [help, '\nExamples:', ...examples.map(([line, what]) => `  etcdmark ${line}\n      ${what}`)].join('\n');
+}
+
+/** The common options in their order, then the groups, then the rest. */
+function commonFirst(options: readonly Option[], common: readonly string[] | undefined): readonly Option[] {
+  if (common === undefined) return options;
+  const first = common.flatMap((flag) => options.filter((one) => one.flag === flag));
+  const others = options.filter((one) => !first.includes(one));
+  return [
+    ...first.map((one) => ({ ...one, group: 'Options' })),
+    ...others.filter(({ group }) => group !== undefined),
+    ...others.filter(({ group }) => group === undefined).map((one) => ({ ...one, group: 'More options' })),
+  ];
 }
 
 /** The flag that changes something: `--no-color` instead of `--color`. */

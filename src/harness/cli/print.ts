@@ -5,6 +5,11 @@ import { jsonText, type CommandContext } from './command.ts';
 
 export const DETAILS_OPTION = toggle('--details', 'Show everything, not only the answer and its checks');
 
+/** Without --details, a terminal gets the summary. */
+export function extentOf({ details }: { readonly details: boolean }): RenderOptions {
+  return { details, summary: !details };
+}
+
 /** As text, or with --json as it is. */
 export async function print(
   result: Result,

@@ -86,13 +86,12 @@ function longestOf(waits: readonly Wait[]): number {
 
 /** The member with the highest mean use of its processors. */
 export function busiestMember(run: Loaded): { readonly value: number; readonly evidence: Evidence } | undefined {
-  return highestMean(run, 'cpuPercent', (member, share) => `Member ${member} used ${share} of its processors`);
+  return highestMean(run, 'cpuPercent', (member, share) => `Member ${member} used ${share} of its CPUs`);
 }
 
 /** The member that waited longest for a processor, as a mean share of the time. */
 function mostDeniedMember(run: Loaded): { readonly value: number; readonly evidence: Evidence } | undefined {
-  const text = (member: string, share: string): string =>
-    `Member ${member} waited for a processor ${share} of the time`;
+  const text = (member: string, share: string): string => `Member ${member} waited for a CPU ${share} of the time`;
   return highestMean(run, 'cpuDeniedPercent', text);
 }
 
@@ -106,8 +105,8 @@ export function otherPrograms(run: Loaded, thresholds: Thresholds = DEFAULT_THRE
   // A member that this run paused waits too.
   const isPaused = events.some(({ kind }) => kind === 'fault');
   if (target?.cpuCount === undefined || typeof cpuUsPerOp !== 'number' || isPaused) return [];
-  const processors = Math.min(target.cpuCount, environment?.cpuLimit ?? Infinity);
-  const used = ((cpuUsPerOp + (generator.cpuUsPerOp ?? 0)) * total.ratePerS) / 1e6 / processors;
+  const CPUs = Math.min(target.cpuCount, environment?.cpuLimit ?? Infinity);
+  const used = ((cpuUsPerOp + (generator.cpuUsPerOp ?? 0)) * total.ratePerS) / 1e6 / CPUs;
   const ran = meansOf(run, 'cpuPercent');
   const [worst] = [...meansOf(run, 'cpuDeniedPercent')]
     .map(([member, waited]) => ({ member, share: waited / (waited + (ran.get(member) ?? 0)) }))
@@ -117,12 +116,12 @@ export function otherPrograms(run: Loaded, thresholds: Thresholds = DEFAULT_THRE
   const { member, share } = worst;
   return [
     {
-      text: `Other programs kept the processors busy, so ${member} spent ${formatShare(share)} of its working time waiting`,
+      text: `Other programs kept the CPUs busy, so ${member} spent ${formatShare(share)} of its working time waiting`,
       metric: 'samples.cpuDeniedPercent',
       value: 100 * share,
       unit: '%',
     },
-    { text: `This run used ${formatShare(used)} of the processors`, value: 100 * used, unit: '%' },
+    { text: `This run used ${formatShare(used)} of the CPUs`, value: 100 * used, unit: '%' },
   ];
 }
 

@@ -221,10 +221,10 @@ export const WARNING_RULES: readonly WarningRule[] = [
     id: 'cpu-wait',
     ...OF_METHOD,
     limit: 'probeCpuWait',
-    forbids: { fail: true, because: 'the processor was busy' },
+    forbids: { fail: true, because: 'the CPU was busy' },
     check: ({ cpuWaitShare, excessShare }, share) =>
       cpuWaitShare > Math.max(share, excessShare) && {
-        text: `The probe waited for a processor ${formatShare(cpuWaitShare)} of the time, so the disk is faster than measured.`,
+        text: `The probe waited for a CPU ${formatShare(cpuWaitShare)} of the time, so the disk is faster than measured.`,
       },
   },
   {

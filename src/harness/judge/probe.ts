@@ -183,5 +183,5 @@ export function objectionOf(probe: Probe): DiskModel['objection'] {
   const obstacle = obstacleTo('pass', probe.warnings) ?? (isUndecided ? 'the p99 may be over the limit' : undefined);
   return obstacle === undefined
     ? undefined
-    : { verdict: 'inconclusive', text: `its probe could not tell, because ${obstacle}` };
+    : { verdict: 'inconclusive', text: `its probe was inconclusive, because ${obstacle}` };
 }

@@ -61,11 +61,11 @@ const ADJUSTABLE = {
   cpuDenied: {
     value: 30,
     unit: '% of the time',
-    source: 'assumed: above this, waits for a processor dominate the p99',
+    source: 'assumed: above this, waits for a CPU dominate the p99',
   },
   cpuPressure: { value: 0.5, unit: 'of the time', source: 'assumed: below this, requests seldom wait' },
   processorWait: { value: 3, unit: 'ms', source: 'assumed: a sync needs several turns, and should end within 10 ms' },
-  certificateDays: { value: 30, unit: 'days', source: 'field practice: renew a certificate a month before it ends' },
+  certificateDays: { value: 30, unit: 'days', source: 'field practice: renew a certificate a month before it expires' },
   clockSkew: { value: 1, unit: 's', source: 'etcd warns of a larger difference between members' },
 };
 
@@ -116,15 +116,15 @@ const OF_RUNS = {
   generatorLag: { value: 5, unit: 'ms', source: 'assumed: timers are late by less on an idle machine' },
   generatorLagShare: { value: 0.1, unit: 'of the response p99', source: 'assumed: more distorts the percentiles' },
   generatorCpu: { value: 0.9, unit: 'of one CPU', source: 'assumed: a generator process works in one thread' },
-  cpuBusy: { value: 90, unit: '% of its processors', source: 'assumed: above this, requests queue up' },
+  cpuBusy: { value: 90, unit: '% of its CPUs', source: 'assumed: above this, requests queue up' },
   ownProcessors: {
     value: 0.5,
-    unit: 'of the processors',
+    unit: 'of the CPUs',
     source: 'assumed: a run that uses less does not have to wait for its own processes',
   },
   waitedForProcessor: {
     value: 0.5,
-    unit: 'of the time that a member needs a processor',
+    unit: 'of the time that a member needs a CPU',
     source: 'assumed: above this, its requests take twice as long',
   },
   completedShare: {

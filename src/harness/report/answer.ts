@@ -47,9 +47,9 @@ function reasonOf(result: Result): string {
     case 'diagnosis':
       return result.cause;
     case 'comparison':
-      return result.verdict === 'fail' ? 'worse' : 'undecided';
+      return result.verdict === 'fail' ? 'worse' : 'inconclusive';
     case 'gate-self-test':
-      return result.verdict === 'fail' ? 'false-alarm' : 'undecided';
+      return result.verdict === 'fail' ? 'false-alarm' : 'inconclusive';
     case 'backup':
       return result.verdict === 'fail' ? 'bad-backup' : 'not-checked';
   }

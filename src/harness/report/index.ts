@@ -7,8 +7,8 @@
  */
 export { answered } from './answer.ts';
 export type { Format } from './blocks.ts';
-export { loadLine } from './describe/assessment.ts';
-export { probeHeadline } from './describe/probe-answer.ts';
+export { loadLine } from './describe/run-answer.ts';
+export { probeLine } from './describe/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';
 export { renderAssessmentJUnit, renderGateJUnit } from './junit.ts';
 export { Progress, type ProgressState } from './progress.ts';

@@ -6,7 +6,7 @@ import type { Plan } from '../capacity/index.ts';
 import { hostFacts } from '../host/environment.ts';
 import { overloadsSharedDisk } from '../judge/index.ts';
 import { type ProbeOptions, runProbe } from '../probe/index.ts';
-import { loadLine, probeHeadline, type ResultOf } from '../report/index.ts';
+import { loadLine, probeLine, type ResultOf } from '../report/index.ts';
 import { fullVolumeText, type Probe, type Run } from '../results/run/index.ts';
 import { assessmentOf } from '../store/bundles.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
@@ -117,7 +117,7 @@ async function assess(
   };
   const disk = path === undefined ? undefined : await probe({ path, ...options }, args.seed, context, onPartial);
   if (disk !== undefined) {
-    progress.note(`${disk.path}: ${probeHeadline(disk)}`);
+    progress.note(probeLine(disk));
     onProbe?.(disk);
   }
   const ceilingPerS = await measureCeiling(args, context);

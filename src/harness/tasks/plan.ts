@@ -34,7 +34,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const { cluster, disk, ...known } = await describedCluster(args, load?.profile, context);
   const stated = { ...known.stated, ...definedOf(statedCluster(args, load ? [load.profile] : [])) };
   const growthPerMonth = args.growth ?? known.growthPerMonth ?? USUAL_HORIZON.growthPerMonth;
-  const version = args.etcdVersion ?? known.version ?? '3.6 (the ordered memory also covers 3.5)';
+  const version = args.etcdVersion ?? known.version ?? '3.6 (the recommended memory also covers 3.5)';
   const inputs: Input[] = [
     ...(cluster.inputs ?? []),
     { name: `${formatShare(growthPerMonth)} growth a month`, origin: originOf(args.growth, known.growthPerMonth) },

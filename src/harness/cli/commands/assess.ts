@@ -4,7 +4,7 @@ import { writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
 import { assertSpaceLasted } from '../../tasks/load-options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { print } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
 
 export const assessCommand = defineCommand({
@@ -16,7 +16,8 @@ export const assessCommand = defineCommand({
     ['assess --endpoints 10.0.0.1:2379 --peer-rtt-ms 0.8', 'A running cluster; without a path no disk is probed'],
     ['assess --peer 10.0.0.2:2380', 'With the measured round trip to another member, for the advice on timeouts'],
   ],
-  options: ASSESS_OPTIONS,
+  options: { ...ASSESS_OPTIONS, details: DETAILS_OPTION },
+  common: ['--etcd', '--endpoints', '--plan', '--require-mount', '--details', '--output'],
   run: async (args, context) => {
     const { stdout, signal, log } = context;
     const keeper = probeKeeper(context);
@@ -27,7 +28,7 @@ export const assessCommand = defineCommand({
     }).finally(() => keeper.end(disk === undefined ? [] : [disk]));
     const { runs, verdict } = assessment;
     // Printed before it is stored, because the disk may be full by now.
-    await print(assessment, args, context);
+    await print(assessment, args, context, extentOf(args));
     const report = await writeAssessmentDirectory(assessment, args.output);
     log.info('stored the runs', { report });
     if (!args.json) stdout.write(`\nReport: ${report}\n`);

@@ -6,7 +6,7 @@ import { DIAGNOSE_OPTIONS, diagnoseTask, watchCauses } from '../../tasks/diagnos
 import { toggle } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { print } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print } from '../print.ts';
 
 export const diagnoseCommand = defineCommand({
   name: 'diagnose',
@@ -20,9 +20,11 @@ export const diagnoseCommand = defineCommand({
   ],
   options: {
     ...DIAGNOSE_OPTIONS,
+    details: DETAILS_OPTION,
     report: outputFile('--report', 'Write a page with the timeline to this new file'),
     watch: toggle('--watch', 'Go on until Ctrl-C, and print a line whenever the answer changes'),
   },
+  common: ['--endpoints', '--for', '--offline', '--log', '--prometheus', '--details', '--report'],
   run: async (args, context) => {
     const { report, log, metrics, prometheus, offline, sinceS: since, untilMs: until } = args;
     for (const [name, value] of Object.entries({
@@ -45,7 +47,7 @@ export const diagnoseCommand = defineCommand({
       return EXIT.interrupted;
     }
     const diagnosis = await diagnoseTask(args, context);
-    await print(diagnosis, args, context);
+    await print(diagnosis, args, context, extentOf(args));
     if (args.report !== undefined) await context.save('--report', args.report, await render(diagnosis, 'html'));
     return exitCodeOf(diagnosis.verdict, context.signal.aborted);
   },

@@ -6,7 +6,7 @@ import { GATE_OPTIONS, gateTask, selfTest } from '../../tasks/gate.ts';
 import { option, text, wholeNumber } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { writes, outputFile } from '../outputs.ts';
-import { print } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print } from '../print.ts';
 
 export const gateCommand = defineCommand({
   name: 'gate',
@@ -19,6 +19,7 @@ export const gateCommand = defineCommand({
   ],
   options: {
     ...GATE_OPTIONS,
+    details: DETAILS_OPTION,
     selfTest: option(
       '--self-test',
       wholeNumber(1, 1_000),
@@ -29,6 +30,7 @@ export const gateCommand = defineCommand({
     markdown: outputFile('--markdown', 'Write the result to this new file as a table for a pull request'),
     history: writes('lines', option('--history', text('FILE'), 'Append the result to this file as one line of JSON')),
   },
+  common: ['--baseline', '--candidate', '--snapshot', '--time-budget', '--details', '--report'],
   run: async (args, context) => {
     const warnings = args.history === undefined ? [] : await checkGateHistory(args.history);
     for (const warning of warnings) context.stderr.write(`etcdmark: ${warning}\n`);
@@ -42,7 +44,7 @@ export const gateCommand = defineCommand({
       return exitCodeOf(result.verdict, context.signal.aborted);
     }
     const document = await gateTask(args, context);
-    await print(document, args, context);
+    await print(document, args, context, extentOf(args));
     if (args.junit !== undefined) await context.save('--junit', args.junit, renderGateJUnit(document));
     if (args.markdown !== undefined)
       await context.save('--markdown', args.markdown, await render(document, 'markdown'));

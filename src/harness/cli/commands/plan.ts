@@ -8,14 +8,14 @@ import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';
 import { planTask } from '../../tasks/plan.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { DETAILS_OPTION } from '../print.ts';
+import { DETAILS_OPTION, extentOf } from '../print.ts';
 
 export const planCommand = defineCommand({
   name: 'plan',
   summary: 'Compute the database, memory and disk that etcd needs for a cluster',
   examples: [
-    ['plan --apiserver ~/.kube/config', 'For your cluster, from the metrics of its kube-apiserver'],
     ['plan --nodes 500 --provider aws', 'For a new cluster: the volume and the machine types'],
+    ['plan --apiserver ~/.kube/config', 'For your cluster, from the metrics of its kube-apiserver'],
     ['plan --nodes 500 --pods 20000 --what-if nodes=5000,pods=150000', 'The same cluster after it has grown'],
     ['plan --nodes 100 --object secrets=40000:5kB --disk gp3,disk.json', 'With known objects, for two disks'],
     ['plan --prometheus http://prometheus:9090', 'With the growth and the peaks of the last 30 days'],
@@ -27,12 +27,13 @@ export const planCommand = defineCommand({
     details: DETAILS_OPTION,
     output: outputFile('--output', 'Write a page with charts to this new file'),
   },
+  common: ['--provider', '--disk', '--apiserver', '--details', '--output', '--format'],
   run: async (args, context) => {
     const { stdout, textOptions } = context;
     const plan = await planTask(args, context);
     const text =
       args.format === undefined
-        ? await render(plan, 'text', { ...textOptions, summary: !args.details })
+        ? await render(plan, 'text', { ...textOptions, ...extentOf(args) })
         : planSettingsText(plan, args.format);
     stdout.write(args.json ? jsonText(answered(plan)) : text);
     if (args.output !== undefined) {

@@ -12,7 +12,7 @@ import { option, text, wholeNumber } from '../../tasks/options.ts';
 import { PROBE_OPTIONS, probedPaths, probeTask } from '../../tasks/probe.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { writes, outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, print } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
 
 /** The minute of a default probe, and its start. */
@@ -20,7 +20,7 @@ const TURN_S = 65;
 
 export const probeCommand = defineCommand({
   name: 'probe',
-  summary: 'Test whether the disk under each path is fast enough for the WAL of etcd',
+  summary: 'Test whether the disk under each path is good enough for etcd',
   examples: [
     ['probe /var/lib/etcd', 'One disk; exit code 0 for pass, 99 for fail, 3 for inconclusive'],
     ['probe --nodes 300 --database-size 4GB .', 'For your cluster, and whether the volume is large enough'],
@@ -51,6 +51,7 @@ export const probeCommand = defineCommand({
       'Write what /proc and /sys tell about the disk to this new file, and measure nothing',
     ),
   },
+  common: ['--duration', '--plan', '--require-mount', '--details', '--report', '--save-model'],
   run: async (args, context) => {
     const { signal, stderr } = context;
     const warn = (text: string): void => void stderr.write(`etcdmark: ${text}\n`);
@@ -75,14 +76,9 @@ export const probeCommand = defineCommand({
     }
     const result = probesOf(probes);
     const history = args.history === undefined ? undefined : await historyWith(args.history, probes, warn);
-    const { details, quiet } = args;
+    const extent = args.quiet && !args.details ? { brief: true } : extentOf(args);
     // Printed before it is stored, because the disk may be full by now.
-    await print(
-      args.json ? result : { ...result, history },
-      args,
-      context,
-      details ? { details } : { brief: quiet, summary: !quiet },
-    );
+    await print(args.json ? result : { ...result, history }, args, context, extent);
     await keeper.end(args.history === undefined ? probes : []);
     if (args.history !== undefined) await addToHistory(args.history, probes);
     if (args.report !== undefined) {

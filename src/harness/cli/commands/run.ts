@@ -29,6 +29,7 @@ export const runCommand = defineCommand({
     ...RUN_OPTIONS,
     dryRun: toggle('--dry-run', 'Show what would be sent, and send nothing'),
   },
+  common: ['--etcd', '--endpoints', '--duration', '--slo', '--dry-run', '--output'],
   run: async (args, context) => {
     const { stdout, signal, log } = context;
     if (args.dryRun) {

@@ -14,7 +14,7 @@ export const CLUSTER_RULES: readonly FindingRule[] = [
     source: ETCD_MIXIN,
     severity: 'critical',
     title: 'Unexpected leader changes',
-    next: 'At the times of these changes, check the members’ processors, the network between them, and their logs.',
+    next: 'At the times of these changes, check the members’ CPUs, the network between them, and their logs.',
     check(context) {
       const value = context.run.server.leaderChanges ?? 0;
       if (value === 0) return undefined;
@@ -115,12 +115,12 @@ export const CLUSTER_RULES: readonly FindingRule[] = [
     source: MEASUREMENT_RULES,
     severity: 'info',
     title: 'This run measured the bundled cluster, not etcd',
-    text: 'The result for the disk is valid for etcd on the same volume. Rates, latencies, processor and memory use are not.',
+    text: 'The result for the disk is valid for etcd on the same volume. Rates, latencies, CPU and memory use are not.',
     next: 'To measure etcd itself, add --etcd /usr/bin/etcd or --endpoints HOST:PORT',
     check: ({ run }) =>
       isBundled(run) && {
         ...(run.target.diskModel !== undefined && {
-          text: 'Its disk was simulated, so the result is only as good as the model: probe a real volume before you rely on it. Rates, processor and memory use are not those of etcd.',
+          text: 'Its disk was simulated, so the result is only as good as the model: probe a real volume before you rely on it. Rates, CPU and memory use are not those of etcd.',
         }),
         because: [{ text: `Target: bundled cluster, ${countOf(run.target.members, 'member')}` }],
       },

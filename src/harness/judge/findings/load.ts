@@ -51,7 +51,7 @@ export const LOAD_RULES: readonly FindingRule[] = [
     id: 'busy-machine',
     limit: 'waitedForProcessor',
     severity: 'unknown',
-    title: 'Other programs kept the processors busy',
+    title: 'Other programs kept the CPUs busy',
     text: 'The latencies of this run are not those of the target alone.',
     next: 'Stop them, or use another machine. Then run this again.',
     check: (context) => ifAny(takenByOthers(context)),
@@ -83,7 +83,7 @@ export const LOAD_RULES: readonly FindingRule[] = [
     limit: 'slowGeneratorMs',
     severity: 'warning',
     title: 'A load generator was slower than the others',
-    next: 'Its requests make the latencies of this run worse. Check the processor of that host and its network to the target, or leave it out.',
+    next: 'Its requests make the latencies of this run worse. Check the CPU of that host and its network to the target, or leave it out.',
     check: slowGenerators,
   },
   {

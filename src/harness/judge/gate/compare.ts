@@ -98,7 +98,7 @@ function judgeFigures(metrics: readonly PairedMetric[], errorRates: ErrorRates):
     const count = logRatios(metric.pairs).length;
     if (count >= LEAST_PAIRS) {
       const change = { name: metric.name, ratio: ratioOf(metric.pairs).ratio };
-      return { verdict, text: worseText(metric, verdict, 'undecided: measure more pairs'), change };
+      return { verdict, text: worseText(metric, verdict, 'inconclusive: measure more pairs'), change };
     }
     return undecided(
       `${metric.name}: measured in ${countOf(count, 'pair')}; at least ${LEAST_PAIRS} pairs are needed.`,

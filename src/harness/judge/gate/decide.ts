@@ -59,7 +59,7 @@ export function decide(pairs: readonly Pair[], rules: readonly Rule[], look: num
     // A profile that passes early is not run again. With a regression it would have been, so its few pairs are no limit.
     const canDecide = verdict === 'pass' || leastFalseAlarms(count, judged.length) <= falseAlarms;
     const undecided = followsMovedDisk(rule, verdict, disk)
-      ? `cannot tell. ${disk.text.replace(/\.$/, '')}`
+      ? `inconclusive. ${disk.text.replace(/\.$/, '')}`
       : canDecide
         ? `too close to ${formatShare(smallestEffect)} to decide`
         : `too few pairs to decide (${count})`;

@@ -1,15 +1,38 @@
-/** What to do about one metric of a gate. */
-import type { Verdict } from '../../results/run/index.ts';
+/** What to do about the metrics of a gate. */
+import { countOf, type Verdict } from '../../results/run/index.ts';
 import type { MetricResult } from './document.ts';
 
 /** A longer gate than this is no advice. */
 const LONGEST_ADVISED_S = 2 * 3_600;
 
-/** Empty if there is nothing to do. */
-export function nextStep(
+interface Gate {
+  readonly verdict: Verdict;
+  readonly durationS: number;
+  readonly results: readonly MetricResult[];
+}
+
+const BUDGETS_MINUTES = [5, 10, 20, 30, 60, 120];
+
+/** Each step once. One longer gate measures all metrics, so only the longest is asked for. */
+export function nextSteps(gate: Gate): string[] {
+  const steps = gate.results.map((result) => ({ metric: result.metric, step: nextStep(result, gate) }));
+  const neededS = Math.max(0, ...steps.map(({ step }) => (typeof step === 'number' ? step : 0)));
+  const minutes = BUDGETS_MINUTES.find((each) => each * 60 >= neededS) ?? BUDGETS_MINUTES.at(-1)!;
+  const texts = new Set(steps.flatMap(({ step }) => (typeof step === 'string' && step !== '' ? step : [])));
+  const withKeys = [...texts].map((text) => {
+    const keys = steps.filter(({ step }) => step === text).map(({ metric }) => metric);
+    return `${text} (for ${keys.length > MOST_KEYS ? countOf(keys.length, 'metric') : keys.join(', ')})`;
+  });
+  return [...withKeys, ...(neededS > 0 ? [`Measure longer: --time-budget ${minutes}m`] : [])];
+}
+
+const MOST_KEYS = 4;
+
+/** A number is the seconds that a gate needs to decide it. Empty if there is nothing to do. */
+function nextStep(
   { metric, verdict, action, couldHaveSeen, smallestEffect, obstacle }: MetricResult,
-  document: { readonly verdict: Verdict; readonly durationS: number },
-): string {
+  document: Gate,
+): string | number {
   if (verdict === 'pass') return '';
   if (metric === 'candidate') return document.verdict === 'fail' ? '' : 'Run the gate again';
   if (verdict === 'fail') {
@@ -22,15 +45,10 @@ export function nextStep(
   if (obstacle === 'generator') return 'Use a machine with more CPUs, or set action: warn in --rules';
   if (obstacle === 'one-sided') return 'Set up both sides alike, or set action: off in --rules';
   const { durationS } = document;
-  if (couldHaveSeen === undefined) return measureFor(4 * durationS);
+  if (couldHaveSeen === undefined) return 4 * durationS;
   // The interval shrinks with the square root of the time. With twice the smallest effect in sight, equal builds pass.
   const excess = Math.log1p(couldHaveSeen) - Math.log1p(smallestEffect!);
   const neededS = durationS * (excess / Math.log1p(smallestEffect!)) ** 2;
   if (neededS > LONGEST_ADVISED_S) return 'Use a quieter machine, or raise smallestEffect in the rules';
-  return measureFor(Math.max(neededS, 2 * durationS));
-}
-
-function measureFor(durationS: number): string {
-  const minutes = [5, 10, 20, 30, 60, 120].find((each) => each * 60 >= durationS) ?? 120;
-  return `Measure longer: --time-budget ${minutes}m`;
+  return Math.max(neededS, 2 * durationS);
 }

@@ -50,7 +50,7 @@ function headline(rungs: readonly Rung[], { ratePerS, verdict, responseMs }: Run
     const seen = isMeasured(responseMs)
       ? ` At ${formatRate(ratePerS)}, 99% of them took under ${formatMs(responseMs.p99)}.`
       : '';
-    return `Cannot tell how many synced writes per second stay within ${budget}.${seen}`;
+    return `It is inconclusive how many synced writes per second stay within ${budget}.${seen}`;
   }
   const next = [...rungs].sort((a, b) => a.ratePerS - b.ratePerS).find((rung) => rung.ratePerS > ratePerS);
   const limit = next?.verdict === 'fail' ? 'Up to' : 'At least up to';
@@ -125,7 +125,7 @@ function rungTable(rungs: readonly Rung[]): RecipeTable {
       isMeasured(responseMs) ? formatMs(responseMs.p50) : '–',
       isMeasured(responseMs) ? formatMs(responseMs.p99) : '–',
       isMeasured(serviceMs) ? formatMs(serviceMs.p99) : '–',
-      { pass: withinBudget ? 'yes' : 'rate not reached', fail: 'no', inconclusive: 'undecided' }[
+      { pass: withinBudget ? 'yes' : 'rate not reached', fail: 'no', inconclusive: 'inconclusive' }[
         verdict ?? 'inconclusive'
       ],
     ]),

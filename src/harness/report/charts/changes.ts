@@ -12,7 +12,7 @@ export interface Change {
 const STYLES: Readonly<Record<Verdict, { label: string; colour: ColourName }>> = {
   pass: { label: '✓ not worse', colour: 'accent' },
   fail: { label: '✗ worse', colour: 'fail' },
-  inconclusive: { label: '? undecided', colour: 'text' },
+  inconclusive: { label: '? inconclusive', colour: 'text' },
 };
 
 const TICKS = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 1, 1.05, 1.1, 1.25, 1.5, 2, 3, 5, 11, 31, 101];

@@ -41,7 +41,7 @@ export function describeAdvice({ findings = [], recommendations, tried, watchS }
   ];
   if (tried === undefined) return advice;
   const rows = tried.map(({ heartbeatMs, electionMs, falseElections, failoverMs }, i) => [
-    i === 0 ? (tried.length === 1 ? 'present, and right' : 'present') : 'recommended',
+    i === 0 ? (tried.length === 1 ? 'current, no change needed' : 'current') : 'recommended',
     formatMs(heartbeatMs),
     formatMs(electionMs),
     joined([String(falseElections), ifKnown(watchS, formatSeconds)], ' in '),
@@ -65,7 +65,7 @@ const BADGES: Readonly<Record<Finding['severity'] | Recommendation['answer'], { 
   change: { mark: 'info', badge: 'Change' },
   set: { mark: 'info', badge: 'Set' },
   keep: { mark: 'pass', badge: 'Keep' },
-  'cannot tell': { mark: 'inconclusive', badge: 'Cannot tell' },
+  'cannot tell': { mark: 'inconclusive', badge: 'Inconclusive' },
 };
 
 export function asReason({ severity, title, text, settle }: Finding): { verdict: Mark; text: string } {
@@ -104,7 +104,7 @@ function settingCard(one: Recommendation, timeouts: readonly Recommendation[]): 
     change: `${from} → ${to}`,
     set: `at least ${to}; keep a higher value`,
     keep: to,
-    'cannot tell': `cannot tell (now ${from})`,
+    'cannot tell': `inconclusive (now ${from})`,
   };
   const [text = '', ...evidence] = [...(settle ? [`Next step: ${settle}`] : []), ...because.map((why) => why.text)];
   const more = flat([
@@ -136,7 +136,7 @@ function timeoutsByNetwork(open: readonly Recommendation[]): Blocks {
 }
 
 /** `2 GiB`, `100 ms`. */
-function settingText(value: number | string | null, unit: string): string {
+export function settingText(value: number | string | null, unit: string): string {
   if (value === null) return 'unknown';
   if (typeof value === 'string') return value === '0' ? 'off' : value;
   if (unit === 'bytes') return formatBytes(value);

@@ -17,28 +17,45 @@ import {
   type Run,
   targetText,
 } from '../../results/run/index.ts';
-import { answer, type Blocks, chart, folded, MARKS, note, onPage, paragraph, section, table } from '../blocks.ts';
+import { answer, type Blocks, chart, folded, type Item, note, onPage, paragraph, section, table } from '../blocks.ts';
 import { fsyncChart } from '../charts/distribution.ts';
 import { probeLatencyChart } from '../charts/probe-over-time.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
 import { actionsFor, remarks, settingsSection } from './advice.ts';
+import { assessmentSummary } from './assessment-summary.ts';
 import { paceText } from './pace.ts';
 import { joined, machineText, orDash, percentiles, reasonList, runAgain, whatToDo } from './parts.ts';
 import { budgetOf } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
-import { assessmentAnswer, loadAnswer } from './run-answer.ts';
 import { snapshotTable } from './snapshot.ts';
 
-export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [] }: ReportOptions): Blocks {
+export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [], summary }: ReportOptions): Blocks {
   const [first] = runs;
   if (first === undefined) throw new UsageError('a report needs at least one run');
-  const [whole, load] = [assessmentAnswer(runs), loadAnswer(runs)];
   const probe = runs.find((run) => run.disk !== undefined)?.disk;
   const judged = runs.map((run) => ({ run, ...judgementOf(run) }));
   const findings = commonFindings(judged);
   const recommendations = adviceForAll(judged.map((one) => one.recommendations));
   const machine = machineText(first.environment);
+  const head = {
+    subject: joined([machine, 'Is this disk good enough for etcd?']),
+    ...assessmentSummary(runs, recommendations),
+    partial: runs.some((run) => run.partial),
+  };
+  const actions = actionsFor(first, findings, recommendations);
+  if (summary) {
+    const titles = actions.map(({ title = '' }): Item => ({ mark: 'warning', text: title }));
+    return answer({
+      ...head,
+      notes: [
+        ...head.notes,
+        ...(head.verdict === 'pass' ? titles : []),
+        ...runs.map((run) => ({ text: paceText(run) })).filter(({ text }) => text !== ''),
+      ],
+      next: [...head.next, ...(head.verdict === 'pass' ? [] : actions.slice(0, 1).map(({ text }) => text))],
+    });
+  }
   const place = joined([machine, probe?.path, probe?.volume.device, probe?.volume.filesystem]);
   const rows = runs.map((run, i) => [
     { text: run.profile.name, href: links[i] },
@@ -51,15 +68,8 @@ export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [
     return reason && reason.verdict !== 'pass' ? [{ ...reason, text: `${run.profile.name}: ${reason.text}` }] : [];
   });
   return [
-    answer({
-      subject: joined([machine, 'Is this disk good enough for etcd?']),
-      ...whole,
-      second: whole.verdict === 'pass' && load.verdict === 'pass' ? { mark: 'pass', text: load.text } : undefined,
-      partial: runs.some((run) => run.partial),
-      about: joined([place, targetText(first)]),
-      startedAt: first.startedAt,
-    }),
-    whatToDo(actionsFor(first, findings, recommendations)),
+    answer({ ...head, about: joined([place, targetText(first)]), startedAt: first.startedAt }),
+    whatToDo(actions),
     section(
       'Loads',
       table({ columns: ['Load', 'Result', ...LOAD_COLUMNS], rows, note: 'p50 and p99 are response times.' }),
@@ -114,10 +124,4 @@ export function loadCells({ total: { responseMs, errors, ratePerS }, server }: R
     formatRate(ratePerS),
     orDash(server.walFsyncMs, 'p99'),
   ];
-}
-
-/** How the target handled one load, as a line of progress. The disk probe, which all loads share, is left out. */
-export function loadLine(run: Run): string {
-  const { verdict, text } = loadAnswer([run]);
-  return `${MARKS[verdict].sign} ${text}`;
 }

@@ -3,13 +3,13 @@ import { FIGURES } from '../../judge/gate/run-figures.ts';
 import { formatNumber, type Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, list, section, table } from '../blocks.ts';
 import type { ResultOf } from '../result.ts';
-import { changeText } from './gate.ts';
+import { changeText } from './gate-summary.ts';
 import { ifKnown, reasonList } from './parts.ts';
 
 const HEADLINE: Readonly<Record<Verdict, string>> = {
   pass: 'The candidate is not worse than the baseline',
   fail: 'The candidate is worse than the baseline',
-  inconclusive: 'Cannot tell whether the candidate is worse than the baseline',
+  inconclusive: 'The candidate may be worse than the baseline',
 };
 
 export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {

@@ -2,11 +2,12 @@
 import { isWatched } from '../../judge/diagnosis/case.ts';
 import type { Check, Diagnosis } from '../../judge/diagnosis/schema.ts';
 import { OBJECTS } from '../../judge/diagnosis/checks/database.ts';
-import { countOf, formatBytes, formatMs, formatSeconds, formatShare } from '../../results/run/index.ts';
+import { countOf, formatBytes, formatMs, formatSeconds, formatShare, VERDICTS } from '../../results/run/index.ts';
 import {
   answer,
   type Blocks,
   chart,
+  type CheckRow,
   type DataTable,
   detail,
   folded,
@@ -20,10 +21,10 @@ import {
 } from '../blocks.ts';
 import { incidentChart } from '../charts/incident.ts';
 import { syncChart } from '../charts/member-syncs.ts';
-import type { ResultOf } from '../result.ts';
-import { runAgain, whatToDo } from './parts.ts';
+import type { ReportOptions, ResultOf } from '../result.ts';
+import { joined, runAgain, whatToDo } from './parts.ts';
 
-export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>): Blocks {
+export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }: ReportOptions): Blocks {
   const { verdict, text, steps, evidence } = diagnosis;
   const head = { subject: 'Diagnosis', verdict, text };
   const toDo = whatToDo(steps);
@@ -37,12 +38,17 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>): Blocks {
   const { checks, members, partial, startedAt, durationS, sources = [], memberFigures = [] } = diagnosis;
   const live = members.filter(isWatched).length;
   const watched = live === 0 ? [] : [`${countOf(live, 'member')}, watched for ${formatSeconds(Math.round(durationS))}`];
+  const about = [...watched, ...sources].join('; ');
+  if (summary) {
+    const notes = evidence.map((one) => ({ text: one }));
+    return answer({ ...head, partial, about, checks: checkRows(checks), notes, next: steps.slice(0, 1) });
+  }
   // People want to see how many objects there are, and not only that they were counted.
   const passed = checks.filter(
     (check) => check.verdict === 'pass' && check.name !== OBJECTS && check.isLimited !== true,
   );
   return [
-    answer({ ...head, partial, about: [...watched, ...sources].join('; '), startedAt }),
+    answer({ ...head, partial, about, checks: checkRows(checks, 0), startedAt }),
     toDo,
     section(
       'Why',
@@ -61,6 +67,26 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>): Blocks {
     ),
     runAgain(diagnosis.command, diagnosis.environment),
   ];
+}
+
+/** The failed checks with their figures, and one row each for the others. A check that the data cannot answer is among the details. */
+function checkRows(checks: readonly Check[], mostFailed = 3): CheckRow[] {
+  const failed = checks.filter(({ verdict }) => verdict === 'fail').slice(0, mostFailed);
+  const rest = VERDICTS.flatMap((verdict) => {
+    const names = checks
+      .filter((check) => check.verdict === verdict && !failed.includes(check))
+      .map(({ name }) => name);
+    const limit = verdict === 'pass' ? '' : names.join(', ');
+    return names.length === 0
+      ? []
+      : {
+          mark: verdict,
+          name: countOf(names.length, failed.length > 0 && verdict === 'fail' ? 'more check' : 'check'),
+          value: '',
+          limit: joined([MARKS[verdict].word.toLowerCase(), limit], ': '),
+        };
+  });
+  return [...failed.map(({ name, verdict, text }) => ({ mark: verdict, name, value: '', limit: text })), ...rest];
 }
 
 function checkItem({ name, verdict, text, source }: Check): Item {

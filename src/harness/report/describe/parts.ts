@@ -10,8 +10,6 @@ import {
   type Item,
   list,
   type Mark,
-  onPage,
-  paragraph,
   paste,
   section,
 } from '../blocks.ts';
@@ -42,7 +40,7 @@ export function reasonList(reasons: readonly { readonly verdict: Mark; readonly 
 }
 
 export function whatToDo(steps: readonly (string | Item)[]): Blocks {
-  return section('What to do', list(steps, 'steps') || onPage(paragraph('Nothing.')));
+  return section('What to do', list(steps, 'steps'));
 }
 
 /** One line for each latency. */
@@ -76,7 +74,7 @@ export function machineFacts(machine: Environment | undefined): Fact[] {
     ['Labels', labelsOf(machine).join(', ')],
     ['Kernel', kernel],
     ['System', os],
-    ['Processor', cpuCount === undefined ? cpu : `${cpu}, ${cpuCount} CPUs`],
+    ['CPU', cpuCount === undefined ? cpu : `${cpu}, ${cpuCount} CPUs`],
     ['Memory', formatBytes(memoryBytes)],
     ['etcdmark', etcdmark],
     ['Node', node],

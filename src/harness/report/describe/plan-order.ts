@@ -1,7 +1,7 @@
 /** What a plan recommends for each member, and how to check the volume. */
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
 import { DRIVE_YEARS, planSettingsText, type Plan } from '../../capacity/index.ts';
-import { countOf, formatBytes, formatCount, formatNumber, formatRate } from '../../results/run/index.ts';
+import { countOf, formatBytes, formatCount, formatMs, formatNumber, formatRate } from '../../results/run/index.ts';
 import { type Blocks, detail, type Fact, facts, note, paragraph, paste, section, table } from '../blocks.ts';
 import { ifKnown, joined } from './parts.ts';
 import { OR, speedText } from './plan-disks.ts';
@@ -91,6 +91,13 @@ export function machineFact(plan: Plan): Fact {
   const named =
     provider && (types.length > 0 ? OR.format(types) : `no known type of ${PROVIDERS[provider].title} is enough`);
   return ['Machine', joined([`a baseline of ${speedText(order)}`, named], ': ')];
+}
+
+/** Timeouts may be set higher already, as by k3s. */
+export function settingsFact({ settings }: Plan): Fact {
+  const of = (name: string): number => Number(settings.find(({ setting }) => setting === name)?.recommended);
+  const timeouts = `heartbeat ${formatMs(of('heartbeat-interval'))}, election timeout ${formatMs(of('election-timeout'))}`;
+  return ['Settings', `at least ${timeouts}, quota ${formatBytes(of('quota-backend-bytes'))}`];
 }
 
 export function settingsToPaste(plan: Plan): Blocks {

@@ -35,7 +35,7 @@ import type { ReportOptions, ResultOf } from '../result.ts';
 import { paceText } from './pace.ts';
 import { joined, reasonList } from './parts.ts';
 import { chosenIn, decision, diskChoice, disksTable, shownDisks } from './plan-disks.ts';
-import { machineFact, needsInFull, needsInShort, settingsToPaste, volumeCheck } from './plan-order.ts';
+import { machineFact, needsInFull, needsInShort, settingsFact, settingsToPaste, volumeCheck } from './plan-order.ts';
 import { sum } from '../../results/stats/index.ts';
 
 export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions): Blocks {
@@ -44,12 +44,16 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   const warnings = list(plan.warnings.map((text) => ({ mark: 'warning', text })));
   if (summary) {
     return [
-      answer({ ...decided, figures: [] }),
+      answer({ ...decided, second: decided.verdict === 'pass' ? undefined : decided.second, figures: [] }),
       needsInShort(plan),
-      facts([['Cluster', clusterInShort(plan)], ['Database', databaseInShort(plan)], machineFact(plan)]),
+      facts([
+        ['Cluster', clusterInShort(plan)],
+        ['Database', databaseInShort(plan)],
+        machineFact(plan),
+        settingsFact(plan),
+      ]),
       table(disksTable(shownDisks(plan).slice(0, DISKS_IN_SHORT), plan)),
       warnings,
-      settingsToPaste(plan),
       volumeCheck(plan),
     ];
   }

@@ -78,7 +78,7 @@ function probeAnswer(probe: Probe): string {
 }
 
 /** A whole window of etcd's alerts did not decide. */
-function isAtLimit({ durationS = 0 }: Probe): boolean {
+export function isAtLimit({ durationS = 0 }: Probe): boolean {
   return durationS >= DEFAULT_THRESHOLDS.alertWindow.value - 1;
 }
 
@@ -160,7 +160,7 @@ export interface ProbeReason {
 
 /** Why the verdict is what it is, the most important reason first. */
 export function probeReasons(probe: Probe): ProbeReason[] {
-  const { p99IntervalMs, confidence, budget, band, effectiveSamples, checks = [] } = probe;
+  const { p99IntervalMs, confidence, budget, effectiveSamples, checks = [] } = probe;
   const verdict = p99Verdict(probe);
   const { count } = judgedLatency(probe);
   const effective =
@@ -174,11 +174,11 @@ export function probeReasons(probe: Probe): ProbeReason[] {
   const reasons: ProbeReason[] = [
     {
       verdict,
-      text: `${interval} (${countOf(count, 'sample')}${effective}). The budget is ${formatMs(budgetOf(probe))}.`,
+      text: `${interval} (${countOf(count, 'sample')}${effective}). The limit is ${formatMs(budgetOf(probe))}.`,
     },
   ];
   if (budget !== undefined) {
-    reasons.push({ verdict, text: `Source of the budget “${budget.name}”: ${budget.source}. Band: ${band}.` });
+    reasons.push({ verdict, text: `Source of the limit: ${budget.source}.` });
   }
   const warnings = probe.warnings
     // The checks say the same.

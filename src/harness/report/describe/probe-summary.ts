@@ -11,9 +11,9 @@ import {
   type Probe,
   type ProbeCheck,
 } from '../../results/run/index.ts';
-import { type AnswerBlock, type CheckRow, type Item, worstMarksFirst } from '../blocks.ts';
+import { type AnswerBlock, type CheckRow, type Item, MARKS, worstMarksFirst } from '../blocks.ts';
 import { joined } from './parts.ts';
-import { budgetOf, hasHiccup, howToDecide, neighbourText, p99Verdict } from './probe-answer.ts';
+import { budgetOf, hasHiccup, isAtLimit, neighbourText, p99Verdict } from './probe-answer.ts';
 
 /** For each check: the name of its row, what is wrong if it fails, and what helps. */
 const CHECKS: Readonly<Record<string, readonly [name: string, fault: string, remedy?: string]>> = {
@@ -61,8 +61,13 @@ export function probeSentence(probe: Probe): string {
   return `${path} is inconclusive${holds}: ${why}`;
 }
 
+/** As a line of progress. */
+export function probeLine(probe: Probe): string {
+  return `${MARKS[probe.verdict].sign} ${probeSentence(probe)}`;
+}
+
 /** `is too slow`. */
-export function faultOf({ decidedBy = 'wal-fsync' }: Probe): string {
+function faultOf({ decidedBy = 'wal-fsync' }: Probe): string {
   return CHECKS[decidedBy]?.[1] ?? 'is not good enough';
 }
 
@@ -150,10 +155,23 @@ export function testedText({ durationS, load, plan, recipe, backendCommitMs, com
 /** Assumed: long enough for the burst credits of small cloud volumes to end. */
 const THOROUGH_S = 6 * DEFAULT_THRESHOLDS.alertWindow.value;
 
-export function probeNext(probe: Probe): string | undefined {
-  const { verdict, decidedBy = 'wal-fsync', durationS = 0, load, liveEtcd, plan, traits } = probe;
+/** `durationFlag` sets the time of the probe in this command. */
+export function probeNext(probe: Probe, durationFlag = '--duration'): string | undefined {
+  const {
+    verdict,
+    decidedBy = 'wal-fsync',
+    durationS = 0,
+    load,
+    liveEtcd,
+    plan,
+    traits,
+    secondsToDecide,
+    recipe,
+  } = probe;
   if (verdict === 'pass')
-    return load && durationS < THOROUGH_S - 1 ? `To catch rarer stalls: --duration ${THOROUGH_S / 60}m` : undefined;
+    return load && durationS < THOROUGH_S - 1
+      ? `To catch rarer stalls: ${durationFlag} ${THOROUGH_S / 60}m`
+      : undefined;
   // The warning has the fix.
   if (verdict === 'fail') return decidedBy === 'safety' ? undefined : (CHECKS[decidedBy]?.[2] ?? USUAL_REMEDY);
   if (obstacleOf(probe) !== undefined) return undefined;
@@ -162,5 +180,9 @@ export function probeNext(probe: Probe): string | undefined {
       ? 'Stop etcd first, or add --live-etcd-at-risk.'
       : 'To measure IOPS and throughput, let the probe run for 10 s or more.';
   }
-  return RESOURCES.some(({ id }) => id === decidedBy) ? CHECKS[decidedBy]![2] : howToDecide(probe);
+  if (RESOURCES.some(({ id }) => id === decidedBy)) return CHECKS[decidedBy]![2];
+  if (recipe === 'fio') return 'To decide, run etcdmark probe on that disk.';
+  if (isAtLimit(probe) || secondsToDecide === null)
+    return 'It has no reserve for this load: use a faster disk, or describe a smaller cluster with --nodes.';
+  return `To decide, probe for longer: ${durationFlag} ${Math.ceil(Math.min(THOROUGH_S, Math.max(60, secondsToDecide ?? 3 * durationS)))}s`;
 }

@@ -1,13 +1,26 @@
 /** Several disks, the best first. Of several probes of one disk, the newest is shown and the others are its history. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { probeTimeouts } from '../../judge/index.ts';
+import { obstacleOf, probeTimeouts } from '../../judge/index.ts';
+import { longestProbedMs } from '../../judge/probe-checks.ts';
 import { historyKey, judgedLatency } from '../../probe/index.ts';
-import { formatCount, formatMs, formatShare, type Probe, worstVerdict } from '../../results/run/index.ts';
-import { answer, type Blocks, type DataTable, folded, inShort, list, section, table } from '../blocks.ts';
+import { formatBytes, formatCount, formatMs, type Probe, worstVerdict } from '../../results/run/index.ts';
+import {
+  answer,
+  type AnswerBlock,
+  type Blocks,
+  type CheckRow,
+  type DataTable,
+  folded,
+  inShort,
+  list,
+  section,
+  table,
+} from '../blocks.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
 import { settingsSection } from './advice.ts';
-import { byPercentile, joined, orDash } from './parts.ts';
+import { byPercentile, ifKnown, joined, orDash } from './parts.ts';
 import { probeHeadline } from './probe-answer.ts';
+import { probeNext, probeRows, testedText } from './probe-summary.ts';
 import { describeProbe, historySection } from './probe.ts';
 
 export function describeProbes({ probes, history }: ResultOf<'probes'>, options: ReportOptions): Blocks {
@@ -20,35 +33,47 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
     return history ?? (same.length > 1 ? same : []);
   };
   if (disks.length === 1) return describeProbe({ ...best, history: historyOf(best) }, options);
-  const passed = disks.filter(({ verdict }) => verdict === 'pass').length;
-  const answers = disks.map((probe, i) => ({
+  const latencies = disks.map((probe) => ({ label: nameOf(probe, disks), latency: judgedLatency(probe) }));
+  const head = answer({ subject: 'Disk probes', ...choiceOf(disks), partial: disks.some(({ partial }) => partial) });
+  const settings = settingsSection(probeTimeouts(probes[0]!));
+  const histories = disks.map((probe) => historySection(probe, historyOf(probe)));
+  if (options.summary) return [head, settings, histories];
+  // Scripts read these sentences.
+  const answers = disks.map((probe) => ({
     mark: probe.verdict,
     title: `${nameOf(probe, disks)}:`,
     text: probeHeadline(probe),
-    href: `#p${i + 1}-top`,
   }));
-  const latencies = disks.map((probe) => ({ label: nameOf(probe, disks), latency: judgedLatency(probe) }));
   return [
-    answer({
-      subject: 'Disk probes',
-      verdict: worstVerdict(disks.map(({ verdict }) => verdict)),
-      text: `${passed} of ${disks.length} disks passed.${passed > 0 ? ` ${nameOf(best, disks)} is the best.` : ''}`,
-      partial: disks.some(({ partial }) => partial),
-    }),
-    section('Side by side, best first', list(answers), table(rankingTable(disks))),
-    byPercentile(
-      'compare-volumes',
-      'Latency by percentile',
-      'The latency that is compared with the budget.',
-      latencies,
-    ),
-    inShort(options.details ? disks.map((probe) => describeProbe(probe)) : settingsSection(probeTimeouts(probes[0]!))),
-    disks.map((probe) => historySection(probe, historyOf(probe))),
+    head,
+    section('Side by side, best first', options.brief && list(answers), table(rankingTable(disks))),
+    byPercentile('compare-volumes', 'Latency by percentile', 'The latency that is compared with the limit.', latencies),
+    inShort(options.details ? disks.map((probe) => describeProbe(probe, options)) : settings),
+    histories,
     section(
       'Each disk',
       ...disks.map((probe, i) => folded(nameOf(probe, disks), describeProbe(probe), `p${i + 1}-top`)),
     ),
   ];
+}
+
+/** The jobs of one fio file are no alternatives, so the worst of them is the answer. */
+function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'next'> {
+  const [best] = disks as [Probe];
+  const passed = disks.filter(({ verdict }) => verdict === 'pass').length;
+  const isChoice = passed > 0 && best.recipe !== 'fio';
+  const count = `${passed} of ${disks.length} ${passed === 1 ? 'passes' : 'pass'}`;
+  const checks = disks.map((probe) => {
+    const [{ name, value, limit }] = probeRows(probe) as [CheckRow];
+    return { mark: probe.verdict, name: nameOf(probe, disks), value, limit: obstacleOf(probe) ?? `${name}, ${limit}` };
+  });
+  return {
+    // A cross above a good choice would say that there is none.
+    verdict: isChoice && passed < disks.length ? undefined : worstVerdict(disks.map(({ verdict }) => verdict)),
+    text: isChoice ? `Use ${nameOf(best, disks)}: ${count}${passed > 1 ? ', and it is the fastest' : ''}` : count,
+    checks,
+    next: [joined([testedText(best), probeNext(best)], ' ')].filter(Boolean),
+  };
 }
 
 /** Machines of one kind have the same paths and devices, so the newest probe of one must not stand for another. */
@@ -71,23 +96,19 @@ export function ranked(probes: readonly Probe[]): Probe[] {
 
 function rankingTable(probes: readonly Probe[]): DataTable {
   return {
-    columns: ['Path', 'Verdict', 'Band', 'p50', 'p99', 'p99 interval', 'p99.9', 'Max', 'Samples', 'Device', 'Class'],
-    rows: probes.map((probe) => {
-      const latency = judgedLatency(probe);
+    columns: ['Path', 'Fsync p99', 'Commit p99', 'Longest', 'IOPS', 'Free', 'Filesystem', 'Device'],
+    rows: probes.map((probe, i) => {
+      const { volume, traits, backendCommitMs } = probe;
       return [
-        nameOf(probe, probes),
-        { verdict: probe.verdict },
-        probe.band,
-        orDash(latency, 'p50'),
-        orDash(latency, 'p99'),
-        probe.p99IntervalMs === null ? 'no upper bound' : probe.p99IntervalMs.map(formatMs).join(' – '),
-        orDash(latency, 'p999'),
-        orDash(latency, 'max'),
-        formatCount(latency.count),
-        probe.volume.device ?? '–',
-        probe.volume.class ?? '–',
+        { mark: probe.verdict, text: nameOf(probe, probes), href: `#p${i + 1}-top` },
+        orDash(judgedLatency(probe), 'p99'),
+        orDash(backendCommitMs, 'p99'),
+        formatMs(longestProbedMs(probe)),
+        ifKnown(traits?.iops, formatCount) ?? '–',
+        ifKnown(volume.freeBytes, formatBytes) ?? '–',
+        volume.filesystem ?? '–',
+        volume.device ?? '–',
       ];
     }),
-    note: `The interval has ${formatShare(probes[0]?.confidence ?? 0.95)} confidence.`,
   };
 }

@@ -31,6 +31,7 @@ import {
 import { actionsFor, asReason, findingCard, remarks, settingsSection } from './advice.ts';
 import { coverageText, leftOutText, paceText } from './pace.ts';
 import { ifKnown, joined, machineText, orDash, reasonList, runAgain, whatToDo } from './parts.ts';
+import { budgetOf } from './probe-answer.ts';
 import { runHeadline } from './run-answer.ts';
 import { runEvidence } from './run-evidence.ts';
 
@@ -79,7 +80,7 @@ function figuresOf(run: Run): Figure[] {
   const figures: Figure[] = [];
   const disk = run.disk;
   if (disk !== undefined && isMeasured(disk.walFsyncMs)) {
-    const budget = disk.budgetMs === undefined ? disk.band : `budget ${formatMs(disk.budgetMs)}, ${disk.band}`;
+    const budget = `limit ${formatMs(budgetOf(disk))}`;
     figures.push({ label: 'fdatasync p99', value: formatMs(disk.walFsyncMs.p99), note: budget, verdict: disk.verdict });
   }
   if (run.total.scheduled > 0) {

@@ -5,6 +5,7 @@ import {
   type Cell,
   type CheckRow,
   type DataTable,
+  type Figure,
   type Item,
   itemOf,
   type Mark,
@@ -22,8 +23,37 @@ export interface TextOptions {
 /** Text is not narrower or wider than this, whatever the width of the terminal. */
 const WIDTHS = { least: 40, most: 110 };
 
-export function toText(blocks: readonly Block[], { color = false, width = 100 }: Partial<TextOptions> = {}): string {
-  return `${blocksText(blocks, { color, width: Math.min(WIDTHS.most, Math.max(WIDTHS.least, width)) })}\n`;
+/** A summary fits the smallest usual terminal. Its lines leave room for the path of a report. */
+const SUMMARY = { width: 80, lines: 28 };
+
+export function toText(
+  blocks: readonly Block[],
+  { color = false, width = 100, summary = false }: Partial<TextOptions> & { readonly summary?: boolean } = {},
+): string {
+  const options = { color, width: Math.min(summary ? SUMMARY.width : WIDTHS.most, Math.max(WIDTHS.least, width)) };
+  const most = Math.max(0, ...blocks.map((block) => itemsOf(block).length));
+  let text = blocksText(blocks, options);
+  for (let kept = most - 1; summary && kept >= 0 && text.split('\n').length > SUMMARY.lines; kept--) {
+    text = blocksText(
+      blocks.map((block) => withItems(block, kept)),
+      options,
+    );
+  }
+  return `${text}\n`;
+}
+
+/** What a summary that is too long can leave to the details. */
+function itemsOf(block: Block): readonly Item[] {
+  return block.type === 'answer' ? (block.notes ?? []) : block.type === 'list' ? block.items : [];
+}
+
+function withItems(block: Block, kept: number): Block {
+  const all = itemsOf(block);
+  if (all.length <= kept) return block;
+  const isWarning = all.slice(kept).some(({ mark }) => mark !== undefined);
+  const rest: Item = { mark: isWarning ? 'warning' : undefined, text: `${all.length - kept} more: add --details` };
+  const items = [...all.slice(0, kept), rest];
+  return block.type === 'answer' ? { ...block, notes: items } : block.type === 'list' ? { ...block, items } : block;
 }
 
 /** Breaks `text` at spaces into lines of at most `width` columns. Later lines start with `indent`. */
@@ -118,33 +148,36 @@ function answerLines(block: AnswerBlock, options: TextOptions): string[] {
   const lines = [paint(verdict ?? 'bold', head, options) + paint('bold', hanging(text, head.length, options), options)];
   if (second) lines.push((sign(second.mark, options) || '  ') + hanging(second.text, 2, options));
   if (context) lines.push(...linesOf({ type: 'note', text: context }, options));
-  if (figures.length > 0) lines.push('');
-  for (const { label, value, note } of figures) {
-    const figure = paint('bold', printable(value).padEnd(10), options);
-    lines.push(
-      `  ${printable(label).padEnd(15)} ${figure} ${paint('dim', hanging(note, 29, options), options)}`.trimEnd(),
-    );
-  }
   const parts = [
     checkLines(checks, options),
+    figures.map((figure) => figureLine(figure, options)),
     linesOf({ type: 'list', items: notes }, options),
     next.map((step) => wrap(step, options.width)),
   ];
   return [...lines, ...parts.flatMap((part) => (part.length === 0 ? [] : ['', ...part]))];
 }
 
+function figureLine({ label, value, note }: Figure, options: TextOptions): string {
+  const figure = paint('bold', printable(value).padEnd(10), options);
+  return `  ${printable(label).padEnd(16)} ${figure} ${paint('dim', hanging(note, 30, options), options)}`.trimEnd();
+}
+
+/** A name that would leave less for its limit gets a line of its own. */
 const LEAST_LIMIT_COLUMNS = 20;
 
 function checkLines(checks: readonly CheckRow[], options: TextOptions): string[] {
-  const widthOf = (key: 'name' | 'value'): number =>
-    Math.max(0, ...checks.map((check) => printable(check[key]).length));
-  const [nameWidth, valueWidth] = [widthOf('name'), widthOf('value')];
-  const column = 4 + nameWidth + 2 + valueWidth + 2;
+  const valueWidth = Math.max(0, ...checks.map(({ value }) => printable(value).length));
+  const gap = valueWidth === 0 ? '' : '  ';
+  const room = options.width - LEAST_LIMIT_COLUMNS - valueWidth - gap.length - 6;
+  const nameWidth = Math.max(0, ...checks.map(({ name }) => printable(name).length).filter((length) => length <= room));
+  const column = 6 + nameWidth + gap.length + valueWidth;
   return checks.map(({ mark, name, value, limit }) => {
-    const head = `  ${sign(mark, options)}${printable(name).padEnd(nameWidth)}  ${printable(value).padEnd(valueWidth)}`;
-    return limit === ''
-      ? head.trimEnd()
-      : `${head}  ${paint('dim', hanging(limit, column, { ...options, width: Math.max(options.width, column + LEAST_LIMIT_COLUMNS) }), options)}`;
+    const named =
+      name.length > nameWidth
+        ? `${hanging(name, 4, options)}\n${' '.repeat(4 + nameWidth)}`
+        : printable(name).padEnd(nameWidth);
+    const head = `  ${sign(mark, options)}${named}${gap}${printable(value).padEnd(valueWidth)}`;
+    return limit === '' ? head.trimEnd() : `${head}  ${paint('dim', hanging(limit, column, options), options)}`;
   });
 }
 

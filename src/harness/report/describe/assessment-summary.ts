@@ -1,0 +1,90 @@
+/** An assessment at a glance: one answer, the checks of the probe, a row for each load, and the settings. */
+import { assessmentVerdict, decisionOf, loadReasons, loadVerdict } from '../../judge/index.ts';
+import { countOf, formatMs, type Probe, type Recommendation, type Run, type Verdict } from '../../results/run/index.ts';
+import { type AnswerBlock, type CheckRow, type Figure, type Item, worstMarksFirst } from '../blocks.ts';
+import { settingText } from './advice.ts';
+import { joined, orDash } from './parts.ts';
+import { probeNext, probeNotes, probeRows, probeSentence, testedText } from './probe-summary.ts';
+import { conditionsText, responseLimitMs } from './run-answer.ts';
+
+export function assessmentSummary(
+  runs: readonly Run[],
+  recommendations: readonly Recommendation[],
+): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'figures' | 'notes' | 'next'>> {
+  const verdict = assessmentVerdict(runs);
+  const probe = runs.find((run) => run.disk !== undefined)?.disk;
+  const decided = decisionOf(runs);
+  const isByProbe = decided?.verdict === verdict && 'probe' in decided;
+  const byLoad = decided?.verdict === verdict && 'run' in decided ? decided : failedLoad(runs);
+  const undecided = verdict === 'pass' ? runs.filter((run) => loadVerdict(run) !== 'pass') : [];
+  const notes: Item[] = [
+    ...(isByProbe || byLoad === undefined ? [] : [{ mark: verdict, text: byLoad.text }]),
+    ...(probe ? probeNotes(probe) : []),
+    ...(undecided.length === 0
+      ? []
+      : [{ text: `This machine could not judge ${countOf(undecided.length, 'load')}, so the probe decides.` }]),
+  ];
+  return {
+    verdict,
+    text: isByProbe ? probeSentence(decided.probe) : loadSentence(verdict, byLoad?.run, probe),
+    checks: worstMarksFirst([...(probe ? probeRows(probe) : []), ...runs.map((run) => loadRow(run, verdict))]),
+    figures: settingFigures(recommendations),
+    notes,
+    next: [
+      joined(
+        [
+          probe && testedText(probe),
+          conditionsText(runs[0]!, isByProbe).trim(),
+          isByProbe && probeNext(decided.probe, '--probe-duration'),
+        ],
+        ' ',
+      ),
+    ].filter(Boolean),
+  };
+}
+
+function failedLoad(runs: readonly Run[]): { run: Run; text: string } | undefined {
+  const run = runs.find((one) => loadVerdict(one) === 'fail');
+  return run && { run, text: loadReasons(run)[0]?.text ?? 'Nothing was measured.' };
+}
+
+function loadSentence(verdict: Verdict, run: Run | undefined, probe: Probe | undefined): string {
+  if (run === undefined) return 'Inconclusive: the disk was not measured';
+  const outcome = { pass: 'meets its limits', fail: 'misses a limit', inconclusive: 'is inconclusive' }[verdict];
+  return `etcd${probe === undefined ? '' : ` on ${probe.path}`} ${outcome} under the load of ${run.profile.name}`;
+}
+
+/** What a load misses need not be its response time, so only a pass shows that. */
+function loadRow(run: Run, whole: Verdict): CheckRow {
+  const verdict = loadVerdict(run);
+  const { name } = run.profile;
+  if (verdict !== 'pass') {
+    return {
+      mark: whole === 'pass' ? 'info' : verdict,
+      name,
+      value: verdict === 'fail' ? 'misses a limit' : verdict,
+      limit: '',
+    };
+  }
+  const limitMs = responseLimitMs(run);
+  const limit = joined([limitMs !== undefined && `limit ${formatMs(limitMs)}`, '(response p99)'], ' ');
+  return { mark: verdict, name, value: orDash(run.total.responseMs, 'p99'), limit };
+}
+
+const SETTINGS = {
+  'heartbeat-interval': 'Heartbeat',
+  'election-timeout': 'Election timeout',
+  'quota-backend-bytes': 'Quota',
+};
+
+/** Without a round trip, the first case stands for the timeouts. */
+function settingFigures(recommendations: readonly Recommendation[]): Figure[] {
+  return Object.entries(SETTINGS).flatMap(([setting, label]) => {
+    const one = recommendations.find((each) => each.setting === setting);
+    const [firstCase] = one?.cases ?? [];
+    const value = one?.recommended ?? firstCase?.recommended;
+    if (one === undefined || value === undefined) return [];
+    const note = one.recommended === null ? `minimum for ${firstCase!.when}` : 'minimum';
+    return { label, value: settingText(value, one.unit), note };
+  });
+}
