@@ -19,6 +19,10 @@ rules:
   - apiGroups: ['']
     resources: [events]
     verbs: [get, list, watch]
+  # With --storage-class, to name the volume of a claim.
+  - apiGroups: ['']
+    resources: [persistentvolumeclaims]
+    verbs: [get, list]
   - apiGroups: ['']
     resources: [pods/attach]
     verbs: [get, create]
@@ -44,6 +48,13 @@ rules:
   - apiGroups: ['']
     resources: [nodes]
     verbs: [get, list]
+  # With --storage-class, to name the classes that exist and a volume that stays. It measures without these.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [list]
+  - apiGroups: ['']
+    resources: [persistentvolumes]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -39,7 +39,7 @@ export interface StartedAgents {
 export interface FleetEnvironment {
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  readonly onProgress: (phase: string, progress: AgentProgress) => void;
+  readonly onProgress: (phase: string, progress: Pick<AgentProgress, 'elapsedS'> & Partial<AgentProgress>) => void;
   readonly onNotice: (text: string) => void;
   readonly onPartial?: (soFar: Probe) => void;
 }

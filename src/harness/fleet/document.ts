@@ -14,8 +14,12 @@ import { sum } from '../results/stats/index.ts';
 const MemberRttSchema = object({ from: text, to: text, ...fields(number, 'meanMs', 'p99Ms', 'samples') });
 export type MemberRtt = z.infer<typeof MemberRttSchema>;
 
+/** Something that is still in the cluster, or may be, and the command that deals with it. */
+const LeftoverSchema = object(fields(text, 'text', 'command'));
+export type Leftover = z.infer<typeof LeftoverSchema>;
+
 const HostSchema = object({
-  /** As the user named it. */
+  /** As the user named it. In a result with `storageClasses`, it is the name of a class. */
   host: text,
   verdict,
   probe: ProbeSchema.optional(),
@@ -23,6 +27,9 @@ const HostSchema = object({
   error: text.optional(),
   /** The disk is within the budget, but slower than the limit for a warning. */
   warning: text.optional(),
+  /** What a class gave for the claim, as far as it could be read. `capacity` is as Kubernetes writes it, such as `8Gi`. */
+  claim: object(fields(text.optional(), 'node', 'volume', 'capacity')).optional(),
+  leftover: LeftoverSchema.optional(),
 });
 export type FleetHost = z.infer<typeof HostSchema>;
 
@@ -40,6 +47,8 @@ export const FleetSchema = documentOf('fleet', {
   writeWaits: listOf(object({ leader: text, p50Ms: number, p99Ms: number })),
   /** Heartbeat interval and election timeout for the slowest disk and the longest round trip. */
   timeouts: listOf(RecommendationSchema),
+  /** StorageClasses were measured instead of hosts. `recommended` is the best one that passed. */
+  storageClasses: object({ requestedBytes: number, recommended: text.optional() }).optional(),
   ...fields(text.optional(), 'startedAt', 'command'),
 });
 export type Fleet = z.infer<typeof FleetSchema>;
@@ -57,7 +66,7 @@ export interface FleetMeasurement {
   readonly sharedStorage: readonly (readonly [string, string])[] | undefined;
 }
 
-export type MeasuredHost = Pick<FleetHost, 'host' | 'probe' | 'error'>;
+export type MeasuredHost = Pick<FleetHost, 'host' | 'probe' | 'error' | 'claim' | 'leftover'>;
 
 export interface FleetLimits {
   /** A disk within its budget gets a warning if its p99 is above this. */
@@ -65,21 +74,10 @@ export interface FleetLimits {
   readonly accepted: boolean;
 }
 
-export function fleetDocument(
-  { hosts, roundTrips, sharedStorage }: FleetMeasurement,
-  { warnAboveMs, accepted }: FleetLimits,
-): Fleet {
-  const judged = hosts.map((host): FleetHost => ({
-    ...host,
-    verdict: hostVerdict(host),
-    ...definedOf({ warning: host.probe && warningOf(host.probe, warnAboveMs) }),
-  }));
+export function fleetDocument({ hosts, roundTrips, sharedStorage }: FleetMeasurement, limits: FleetLimits): Fleet {
   const rttMs = roundTrips.flatMap(memberRtt);
   return {
-    schemaVersion: 1,
-    kind: 'fleet',
-    ...judgeFleet(hosts, accepted),
-    hosts: judged.sort(bestFirst),
+    ...ranking(hosts, limits),
     sharedStorage: sharedStorage ?? [],
     sharedStorageChecked: sharedStorage !== undefined,
     rttMs,
@@ -93,6 +91,33 @@ export function fleetDocument(
       roundTrips.map(({ peer }) => peer),
     ),
   };
+}
+
+/** Classes are alternatives, not members of one cluster: nothing is said about them together. */
+export function classesDocument(classes: readonly MeasuredHost[], requestedBytes: number, limits: FleetLimits): Fleet {
+  const ranked = ranking(classes, limits);
+  const recommended = ranked.hosts.find(({ verdict }) => verdict === 'pass')?.host;
+  return {
+    ...ranked,
+    sharedStorage: [],
+    sharedStorageChecked: false,
+    rttMs: [],
+    writeWaits: [],
+    timeouts: [],
+    storageClasses: { requestedBytes, ...definedOf({ recommended }) },
+  };
+}
+
+function ranking(
+  hosts: readonly MeasuredHost[],
+  { warnAboveMs, accepted }: FleetLimits,
+): Pick<Fleet, 'schemaVersion' | 'kind' | 'verdict' | 'accepted' | 'hosts'> {
+  const judged = hosts.map((host): FleetHost => ({
+    ...host,
+    verdict: hostVerdict(host),
+    ...definedOf({ warning: host.probe && warningOf(host.probe, warnAboveMs) }),
+  }));
+  return { schemaVersion: 1, kind: 'fleet', ...judgeFleet(hosts, accepted), hosts: judged.sort(bestFirst) };
 }
 
 /** The latency that decided the verdict of a probe: its own, or that of an etcd that runs on the disk. */

@@ -4,15 +4,28 @@
  *   agent.ts         runs on each host and does what it is asked
  *   ssh.ts           starts it over ssh, kubernetes.ts in pods; channel.ts talks to it
  *   probe-fleet.ts   decides what is measured when
+ *   probe-classes.ts measures StorageClasses instead of hosts; claims.ts explains their claims
  *   document.ts      the result and its verdict
  *   generators.ts    load generators on the hosts
  */
 export { serveAgent } from './agent.ts';
-export type { Agent, StartedAgents } from './channel.ts';
-export { decidingLatency, fleetDocument, type Fleet, type FleetHost, type MemberRtt } from './document.ts';
+export type { Agent, FleetEnvironment, StartedAgents } from './channel.ts';
+export { printedClassJobs, type ClaimOptions } from './class-manifest.ts';
+export {
+  classesDocument,
+  decidingLatency,
+  fleetDocument,
+  type Fleet,
+  type FleetHost,
+  type FleetLimits,
+  type MemberRtt,
+} from './document.ts';
 export { generatorsOn } from './generators.ts';
-export { startGeneratorPods, startOnNodes, type KubernetesOptions } from './kubernetes.ts';
+export type { KubernetesOptions } from './job.ts';
+export { startGeneratorPods, startOnNodes } from './kubernetes.ts';
 export { admissionText, MOUNT, standaloneJob } from './manifest.ts';
+export { parseNodeSelector } from './nodes.ts';
+export { probeClasses } from './probe-classes.ts';
 export { probeFleet } from './probe-fleet.ts';
 export { readProgram, startOverSsh, type Program } from './ssh.ts';
 export { watchDisk } from './watch-disk.ts';

@@ -142,28 +142,29 @@ export function generatorJob({ name, count, image, deadlineS, keptS }: Generator
   });
 }
 
-const SECURITY = {
+export const SECURITY = {
   allowPrivilegeEscalation: false,
   readOnlyRootFilesystem: true,
   capabilities: { drop: ['ALL'] },
 };
-const NOBODY = 65_534;
-const RESOURCES = { requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '1Gi' } };
+export const NOBODY = 65_534;
+export const RESOURCES = { requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '1Gi' } };
 
-function labelsOf(name: string): object {
+export function labelsOf(name: string): object {
   return { 'app.kubernetes.io/name': 'etcdmark', 'app.kubernetes.io/instance': name };
 }
 
-function jobOf({
+export function jobOf({
   name,
   completions,
   deadlineS,
   keptS,
   pod,
+  labels = labelsOf(name),
 }: Pick<JobOptions, 'name' | 'completions' | 'deadlineS' | 'keptS'> & {
   readonly pod: object;
+  readonly labels?: object;
 }): object {
-  const labels = labelsOf(name);
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -190,6 +191,9 @@ function jobOf({
   };
 }
 
+/** Assumed: time to read the results of a Job that somebody has applied. */
+export const READ_WITHIN_S = 86_400;
+
 /** A Job for people who apply it themselves: it needs no agent, and measures one node after another. */
 export function standaloneJob(options: Pick<JobOptions, 'image' | 'path' | 'distribution' | 'tolerated'>): object {
   return probeJob({
@@ -207,8 +211,7 @@ export function standaloneJob(options: Pick<JobOptions, 'image' | 'path' | 'dist
     ],
     stdin: false,
     deadlineS: 3_600,
-    // Time to read the results.
-    keptS: 86_400,
+    keptS: READ_WITHIN_S,
   });
 }
 

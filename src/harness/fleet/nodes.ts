@@ -1,4 +1,5 @@
 /** Which nodes of a Kubernetes cluster run etcd, of which distribution, and whether a pod can run there. */
+import { UsageError } from '../../common/base/errors.ts';
 import type { DistributionId } from '../host/distributions.ts';
 
 /** What `kubectl get nodes -o json` tells about one node, as far as it is used. */
@@ -40,4 +41,27 @@ export function unusable(
   const allowed = [...ROLE_LABELS, ...tolerated];
   const taint = spec.taints?.find(({ key, effect }) => effect !== 'PreferNoSchedule' && !allowed.includes(key));
   return taint && `the node has the taint ${taint.key}: allow it with --tolerate ${taint.key}`;
+}
+
+export interface NodeRequirement {
+  readonly key: string;
+  readonly operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
+  readonly values?: readonly string[];
+}
+
+/** A selector as kubectl takes it, for the scheduler: then nobody has to list the nodes. Source: Kubernetes, "Labels and Selectors". */
+export function parseNodeSelector(selector: string): NodeRequirement[] {
+  return selector.split(/,(?![^(]*\))/).map((part): NodeRequirement => {
+    const [, not, bare] = /^\s*(!?)\s*([\w./-]+)\s*$/.exec(part) ?? [];
+    if (bare !== undefined) return { key: bare, operator: not === '' ? 'Exists' : 'DoesNotExist' };
+    const [, key, operator = '', values = ''] =
+      /^\s*([\w./-]+)\s*(==?|!=)\s*([\w.-]*)\s*$/.exec(part) ??
+      /^\s*([\w./-]+)\s+(in|notin)\s*\(([\w.,\s-]+)\)\s*$/.exec(part) ??
+      [];
+    if (key === undefined) {
+      throw new UsageError(`--node-selector: ${JSON.stringify(selector)} is not a selector: write it like pool=etcd`);
+    }
+    const isNegated = ['!=', 'notin'].includes(operator);
+    return { key, operator: isNegated ? 'NotIn' : 'In', values: values.split(',').map((value) => value.trim()) };
+  });
 }

@@ -38,9 +38,9 @@ export async function probeFleet(
   return { hosts, roundTrips: trips, sharedStorage: storage };
 }
 
-async function probeHost(
+export async function probeHost(
   agent: Agent,
-  { probe }: FleetPlan,
+  { probe }: Pick<FleetPlan, 'probe'>,
   { signal, onProgress, onPartial }: FleetEnvironment,
   phase: string,
 ): Promise<MeasuredHost> {

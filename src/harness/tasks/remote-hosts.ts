@@ -1,9 +1,19 @@
 /** Options of the commands that work on other hosts, over ssh or in Kubernetes, and how these commands start there. */
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
-import { startOverSsh, type Agent, type KubernetesOptions, type StartedAgents } from '../fleet/index.ts';
+import {
+  parseNodeSelector,
+  startOverSsh,
+  type Agent,
+  type ClaimOptions,
+  type KubernetesOptions,
+  type StartedAgents,
+} from '../fleet/index.ts';
+import { WAL_BUDGETS, type ProbeOptions } from '../probe/index.ts';
+import { profileNames } from '../profiles/load.ts';
 import type { TaskContext } from './context.ts';
 import { hostProgram } from './host-program.ts';
-import { option, text, type Values, type Kind } from './options.ts';
+import { bytes, listOption, option, text, type Values, type Kind } from './options.ts';
+import type { ClusterArguments } from './your-cluster.ts';
 
 export const EXECUTABLE_OPTION = option(
   '--executable',
@@ -41,7 +51,8 @@ export function assertPlace(
   others: Readonly<Record<string, string | boolean | undefined>> = {},
 ): void {
   const { hosts, kubernetes, context, kubeconfig, namespace } = args;
-  if (hosts !== undefined && kubernetes) throw new UsageError('--hosts and --kubernetes cannot be combined: remove one of them');
+  if (hosts !== undefined && kubernetes)
+    throw new UsageError('--hosts and --kubernetes cannot be combined: remove one of them');
   const ofKubernetes = { '--context': context, '--kubeconfig': kubeconfig, '--namespace': namespace, ...others };
   for (const [flag, value] of Object.entries(ofKubernetes)) {
     if (value !== undefined && !kubernetes) throw new UsageError(`${flag} needs --kubernetes`);
@@ -96,4 +107,96 @@ function hostsOf(list: string | undefined): string[] {
   const twice = hosts.find((host, i) => hosts.indexOf(host) !== i);
   if (twice !== undefined) throw new UsageError(`--hosts names ${twice} twice: remove one of them`);
   return hosts;
+}
+
+const GIB = 2 ** 30;
+/** Source: HyperShift's API, the default size of the volume of a hosted etcd. */
+const USUAL_VOLUME_GIB = 8;
+/** The database, its copy during a defragmentation, and (assumed) as much again for the WAL and the filesystem. */
+const VOLUME_PER_DATABASE = 3;
+
+/** Source: Kubernetes, "Object Names and IDs": a DNS subdomain. */
+const CLASS_NAME = /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/;
+
+function classNames(texts: readonly string[]): readonly string[] {
+  const names = texts.flatMap((list) => list.trim().split(/\s*,\s*|\s+/));
+  const wrong = names.find((name) => !CLASS_NAME.test(name));
+  if (wrong !== undefined) {
+    throw new UsageError(
+      `--storage-class: ${JSON.stringify(wrong)} is not the name of a StorageClass: write --storage-class gp3,io2 with names from kubectl get storageclasses`,
+    );
+  }
+  const twice = names.find((name, i) => names.indexOf(name) !== i);
+  if (twice !== undefined) throw new UsageError(`--storage-class names ${twice} twice: remove one of them`);
+  return names;
+}
+
+const volumeSize: Kind<number> = {
+  ...bytes,
+  parse: (value, flag) => {
+    const sizeBytes = bytes.parse(value, flag);
+    // The probe's own files take about a third of this.
+    if (sizeBytes < 1e9) throw new UsageError(`${flag} ${value} is too small for etcd: use at least 1Gi`);
+    return sizeBytes;
+  },
+};
+
+export const CLASS_OPTIONS = {
+  storageClasses: {
+    ...listOption(
+      '--storage-class',
+      text('NAME,...'),
+      'Measure a new volume of each StorageClass instead of the nodes, and say which to use',
+    ),
+    read: classNames,
+  },
+  volumeBytes: option(
+    '--volume-size',
+    volumeSize,
+    `With --storage-class: the size to claim, which speed often follows (default: ${USUAL_VOLUME_GIB}Gi, or ${VOLUME_PER_DATABASE} times --database-size if that is more)`,
+  ),
+};
+
+/** Large enough that no class fails for a size that the user did not choose. */
+export function usualVolumeBytes(databaseBytes: number = 0): number {
+  return Math.max(USUAL_VOLUME_GIB, Math.ceil((VOLUME_PER_DATABASE * databaseBytes) / GIB)) * GIB;
+}
+
+interface ClassArguments extends Values<typeof CLASS_OPTIONS> {
+  readonly nodeSelector: string | undefined;
+  readonly tolerate: readonly string[];
+}
+
+export function claimsOf(
+  { storageClasses, nodeSelector, tolerate }: ClassArguments,
+  volumeBytes: number,
+): ClaimOptions {
+  const nodes = nodeSelector === undefined ? [] : parseNodeSelector(nodeSelector);
+  return { classes: storageClasses, volumeBytes, nodes, tolerated: tolerate };
+}
+
+interface ProbeArguments extends ClusterArguments {
+  readonly budget: NonNullable<ProbeOptions['budget']>;
+  readonly durationS: number | undefined;
+}
+
+/** The same options as flags of `etcdmark probe`, for a pod. Throws UsageError for a profile that is not in the image. */
+export function probeFlags({ profile, set, nodes, pods, databaseBytes, budget, durationS }: ProbeArguments): string[] {
+  const file = profile.find((name) => !profileNames().includes(name));
+  if (file !== undefined) {
+    throw new UsageError(
+      `the printed Jobs cannot read --profile ${file}: name one from etcdmark profiles, or remove --print-yaml`,
+    );
+  }
+  const flag = (name: string, value: number | undefined, unit: string = ''): string[] =>
+    value === undefined ? [] : [`${name}=${value}${unit}`];
+  return [
+    ...profile.map((name) => `--profile=${name}`),
+    ...set.map(([name, value]) => `--set=${name}=${value}`),
+    ...flag('--nodes', nodes),
+    ...flag('--pods', pods),
+    ...flag('--database-size', databaseBytes && Math.round(databaseBytes), 'B'),
+    `--budget=${budget.name in WAL_BUDGETS ? budget.name : `${budget.p99Ms}ms`}`,
+    ...flag('--duration', durationS, 's'),
+  ];
 }

@@ -8,13 +8,19 @@ import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import {
   admissionText,
+  classesDocument,
   fleetDocument,
   MOUNT,
+  printedClassJobs,
+  probeClasses,
   probeFleet,
   serveAgent,
   standaloneJob,
   startOnNodes,
   watchDisk,
+  type Fleet,
+  type FleetEnvironment,
+  type FleetLimits,
   type StartedAgents,
 } from '../../fleet/index.ts';
 import { DISTRIBUTION_IDS, DISTRIBUTIONS } from '../../host/distributions.ts';
@@ -40,12 +46,16 @@ import { describedLoad, PROBED_CLUSTER } from '../../tasks/probe.ts';
 import { type ClusterArguments, OF_LOAD, without } from '../../tasks/your-cluster.ts';
 import {
   assertPlace,
+  claimsOf,
+  CLASS_OPTIONS,
   EXECUTABLE_OPTION,
   KUBERNETES_OPTIONS,
   kubernetesOptions,
+  probeFlags,
   startOnHosts,
+  usualVolumeBytes,
 } from '../../tasks/remote-hosts.ts';
-import { defineCommand, exitCodeOf, type CommandContext } from '../command.ts';
+import { defineCommand, exitCodeOf, type CommandContext, type GLOBAL_OPTIONS } from '../command.ts';
 import { outputFile } from '../outputs.ts';
 import { print } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
@@ -112,12 +122,13 @@ const OPTIONS = {
       `Gives the directory and the SELinux type: ${DISTRIBUTION_IDS.join(', ')} (default: as the nodes tell)`,
     ),
     tolerate: listOption('--tolerate', text('TAINT'), 'Also use nodes with this taint'),
+    ...CLASS_OPTIONS,
     printYaml: toggle('--print-yaml', 'Print a Job to apply yourself, and measure nothing'),
   }),
   report: outputFile('--report', 'Write an HTML page to this new file'),
 };
 
-type FleetArguments = Omit<Values<typeof OPTIONS>, 'nodes'> & ClusterArguments;
+type FleetArguments = Omit<Values<typeof OPTIONS>, 'nodes'> & ClusterArguments & Values<typeof GLOBAL_OPTIONS>;
 
 export const fleetCommand = defineCommand({
   name: 'fleet',
@@ -135,11 +146,12 @@ export const fleetCommand = defineCommand({
       'fleet probe /data/etcd --hosts node-1,node-2 --sudo --report fleet.html',
       'Another directory, as root, with a page',
     ],
+    ['fleet probe --kubernetes --storage-class gp3,io2', 'Which StorageClass to use for a hosted control plane'],
   ],
   options: OPTIONS,
   run: async ({ nodes, ...given }, context) => {
     const args = typeof nodes === 'string' ? { ...given, nodes: undefined, nodeSelector: nodes } : { ...given, nodes };
-    const { clock, signal, version, stdout, stderr, progress } = context;
+    const { clock, signal, version, stdout, progress } = context;
     if (args.action === 'agent') {
       // The programs of agents that were killed.
       sweep(tmpdir());
@@ -156,7 +168,8 @@ export const fleetCommand = defineCommand({
       return EXIT.done;
     }
     if (args.action === 'clean') return cleanAtEnd(args.path, context);
-    assertCombination(args);
+    assertCombination(args, context);
+    if (args.storageClasses.length > 0) return qualifyClasses(args, context);
     if (args.printYaml) {
       const refusal = (flag: string): string =>
         `${flag} has no effect on the printed Job, which spares a running etcd: remove it`;
@@ -171,39 +184,65 @@ export const fleetCommand = defineCommand({
       : await startOnHosts(args, context);
     try {
       const options = { path, budget: args.budget, ...load, ...definedOf({ durationS: args.durationS }) };
-      const keeper = probeKeeper(context);
-      const measurement = await probeFleet(
-        agents,
-        { probe: options, allAtOnce: args.allAtOnce, peerPort: args.peerPort },
-        {
-          clock,
-          signal,
-          onProgress: (phase, figures) => progress.update({ phase, ...figures }),
-          onPartial: keeper.soFar,
-          onNotice: (notice) => progress.note(notice),
-        },
-      );
-      const fleet = {
-        ...fleetDocument(
-          { ...measurement, hosts: [...measurement.hosts, ...failed] },
-          { warnAboveMs: args.warnAboveMs, accepted: args.accept },
-        ),
-        startedAt,
-        command: commandText(context.argv),
-      };
-      await print(fleet, args, context);
-      await keeper.end(fleet.hosts.flatMap(({ probe }) => probe ?? []));
-      if (args.report !== undefined) {
-        await context.save('--report', args.report, await render(fleet, 'html'));
-        if (!args.quiet) stderr.write(`wrote ${args.report}\n`);
-      }
-      if (fleet.hosts.every(({ probe }) => probe === undefined) && !signal.aborted) return EXIT.couldNot;
-      return exitCodeOf(fleet.accepted === true ? 'pass' : fleet.verdict, signal.aborted);
+      return await measureAndPrint(args, context, startedAt, async (environment, limits) => {
+        const plan = { probe: options, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
+        const measurement = await probeFleet(agents, plan, environment);
+        return fleetDocument({ ...measurement, hosts: [...measurement.hosts, ...failed] }, limits);
+      });
     } finally {
       await close();
     }
   },
 });
+
+async function qualifyClasses(given: FleetArguments, context: CommandContext): Promise<number> {
+  const args = without(given, ['peerRttMs'], context, (flag) => notForClasses(flag, ALTERNATIVES));
+  // Also for the printed Jobs: a wrong profile should show here, and not in the log of a pod.
+  const load = describedLoad(args, context);
+  const claims = claimsOf(args, args.volumeBytes ?? usualVolumeBytes(args.databaseBytes));
+  if (args.printYaml) {
+    context.stdout.write(
+      printedClassJobs({ ...kubernetesOptions(args, context), ...claims }, probeFlags(args), args.durationS),
+    );
+    return EXIT.done;
+  }
+  const probe = { budget: args.budget, ...load, ...definedOf({ durationS: args.durationS }) };
+  const startedAt = new Date(context.clock.wallMs()).toISOString();
+  return measureAndPrint(args, context, startedAt, async (environment, limits) => {
+    const classes = await probeClasses({ ...kubernetesOptions(args, context), ...claims }, probe, environment);
+    return classesDocument(classes, claims.volumeBytes, limits);
+  });
+}
+
+/** Resolves to the exit code. */
+async function measureAndPrint(
+  args: FleetArguments,
+  context: CommandContext,
+  startedAt: string,
+  measure: (environment: FleetEnvironment, limits: FleetLimits) => Promise<Fleet>,
+): Promise<number> {
+  const { clock, signal, progress, stderr } = context;
+  const keeper = probeKeeper(context);
+  const measured = await measure(
+    {
+      clock,
+      signal,
+      onProgress: (phase, figures) => progress.update({ phase, ...figures }),
+      onPartial: keeper.soFar,
+      onNotice: (notice) => progress.note(notice),
+    },
+    { warnAboveMs: args.warnAboveMs, accepted: args.accept },
+  );
+  const fleet = { ...measured, startedAt, command: commandText(context.argv) };
+  await print(fleet, args, context);
+  await keeper.end(fleet.hosts.flatMap(({ probe }) => probe ?? []));
+  if (args.report !== undefined) {
+    await context.save('--report', args.report, await render(fleet, 'html'));
+    if (!args.quiet) stderr.write(`wrote ${args.report}\n`);
+  }
+  if (fleet.hosts.every(({ probe }) => probe === undefined) && !signal.aborted) return EXIT.couldNot;
+  return exitCodeOf(fleet.accepted === true ? 'pass' : fleet.verdict, signal.aborted);
+}
 
 /** The sidecar of a probe's pod, which Kubernetes ends last. */
 async function cleanAtEnd(folder: string | undefined, { clock, signal, progress }: CommandContext): Promise<number> {
@@ -217,10 +256,38 @@ async function cleanAtEnd(folder: string | undefined, { clock, signal, progress 
 }
 
 /** Throws UsageError for options that contradict each other. */
-function assertCombination(args: FleetArguments): void {
-  const { kubernetes, tolerate, printYaml } = args;
-  assertPlace(args, { '--tolerate': tolerate[0], '--print-yaml': printYaml || undefined });
+function assertCombination(args: FleetArguments, { presetFlags = [] }: CommandContext): void {
+  const { kubernetes, tolerate, printYaml, storageClasses } = args;
+  if (storageClasses.length > 0) {
+    const found = againstClasses(args).find(([flag, isGiven]) => isGiven && !presetFlags.includes(flag));
+    if (found !== undefined) throw new UsageError(notForClasses(found[0], found[2]));
+  } else if (args.volumeBytes !== undefined && !presetFlags.includes('--volume-size')) {
+    throw new UsageError('--volume-size is the size of a claim: add --storage-class NAME, or remove --volume-size');
+  }
+  assertPlace(args, {
+    '--storage-class': storageClasses[0],
+    '--tolerate': tolerate[0],
+    '--print-yaml': printYaml || undefined,
+  });
   if (kubernetes && args.sudo) throw new UsageError('--sudo has no effect with --kubernetes: remove it');
+}
+
+const ALTERNATIVES = 'classes are alternatives, not members of one cluster';
+const NEW_VOLUME = 'each class gets a new volume in a pod';
+
+function againstClasses(args: FleetArguments): [flag: string, isGiven: boolean, because: string][] {
+  return [
+    [`the path ${args.path}`, args.path !== undefined, NEW_VOLUME],
+    ['--hosts', args.hosts !== undefined, NEW_VOLUME],
+    ['--distribution', args.distribution !== undefined, NEW_VOLUME],
+    ['--executable', args.executable !== undefined, 'the pods run the program of --image'],
+    ['--all-at-once', args.allAtOnce, 'classes that share a backend would slow each other down'],
+    ['--peer-port', args.peerPort !== OPTIONS.peerPort.read([]), ALTERNATIVES],
+  ];
+}
+
+function notForClasses(flag: string, because: string): string {
+  return `--storage-class and ${flag} cannot be combined: remove ${flag}, because ${because}`;
 }
 
 function startPods(args: FleetArguments, context: CommandContext): Promise<StartedAgents> {

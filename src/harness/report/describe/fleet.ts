@@ -1,13 +1,27 @@
-/** The disks of all members: the answer, the ranking, the settings, the round trips, and each disk in full. */
+/** The disks of all members, or several StorageClasses: the answer, the ranking, the settings, the round trips, and each disk in full. */
 import { decidingLatency, type Fleet, type FleetHost } from '../../fleet/index.ts';
-import { countOf, formatMs, type Probe } from '../../results/run/index.ts';
-import { answer, type Blocks, type DataTable, detail, facts, folded, MARKS, section, table } from '../blocks.ts';
+import { countOf, formatBytes, formatMs, type Probe, type Verdict } from '../../results/run/index.ts';
+import {
+  answer,
+  type Blocks,
+  type Cell,
+  type DataTable,
+  detail,
+  facts,
+  folded,
+  MARKS,
+  paragraph,
+  paste,
+  section,
+  table,
+} from '../blocks.ts';
 import { settingsSection } from './advice.ts';
 import { byPercentile, joined, machineFacts, machineText, orDash, reasonList, runAgain } from './parts.ts';
-import { howToDecide, probeHeadline, type ProbeReason, probeReasons } from './probe-answer.ts';
+import { howToDecide, probeAnswer, probeHeadline, type ProbeReason, probeReasons } from './probe-answer.ts';
 import { probeEvidence } from './probe-evidence.ts';
 
 const AND = new Intl.ListFormat('en-GB');
+const OR = new Intl.ListFormat('en-GB', { type: 'disjunction' });
 
 export function describeFleet(fleet: Fleet): Blocks {
   const measured = fleet.hosts.filter(hasProbe);
@@ -19,15 +33,24 @@ export function describeFleet(fleet: Fleet): Blocks {
       facts(machineFacts(probe.environment)),
     ]),
   );
+  const { subject, headline, sideBySide } = fleet.storageClasses
+    ? classesView(fleet, fleet.storageClasses.requestedBytes)
+    : hostsView(fleet);
   return [
     answer({
-      subject: `Disks of ${countOf(fleet.hosts.length, 'host')}`,
+      subject,
       verdict: fleet.verdict,
-      text: fleetHeadline(fleet),
+      text: headline,
       partial: measured.some(({ probe }) => probe.partial),
       startedAt: fleet.startedAt,
     }),
-    section('Side by side, best first', table(fleetTable(fleet)), reasonList(fleetReasons(fleet))),
+    section('Side by side, best first', sideBySide),
+    section(
+      'Left in the cluster',
+      fleet.hosts.map(
+        ({ host, leftover }) => leftover && [paragraph(`${host}: ${leftover.text}`), paste(leftover.command)],
+      ),
+    ),
     byPercentile('fleet-fsync', 'Sync latency by percentile', 'How long the syncs of each disk take.', latencies),
     settingsSection(fleet.timeouts),
     detail(section('Round trips between the hosts', table(roundTripTable(fleet)))),
@@ -36,12 +59,71 @@ export function describeFleet(fleet: Fleet): Blocks {
   ];
 }
 
+interface View {
+  readonly subject: string;
+  readonly headline: string;
+  readonly sideBySide: Blocks;
+}
+
+function hostsView(fleet: Fleet): View {
+  return {
+    subject: `Disks of ${countOf(fleet.hosts.length, 'host')}`,
+    headline: fleetHeadline(fleet),
+    sideBySide: [table(fleetTable(fleet)), reasonList(fleetReasons(fleet))],
+  };
+}
+
+function classesView(fleet: Fleet, requestedBytes: number): View {
+  const { hosts } = fleet;
+  const rows = hosts.map(({ host, verdict, probe, claim }): Cell[] => {
+    if (probe === undefined) return [host, 'not measured', '–', '–', '–', '–', '–'];
+    const latencies = (['p50', 'p99'] as const).map((name) => orDash(decidingLatency(probe), name));
+    return [host, { verdict }, ...latencies, claim?.capacity ?? '–', claim?.node ?? '–', diskText(probe)];
+  });
+  const unfit = hosts
+    .filter(hasProbe)
+    .filter(({ verdict }) => verdict !== 'pass')
+    .map(({ host, verdict, probe }) => ({ verdict, text: `${host}: ${figuresOf(probeAnswer(probe))}` }));
+  return {
+    subject: hosts.length === 1 ? '1 StorageClass' : `${hosts.length} StorageClasses`,
+    headline: classesHeadline(fleet, requestedBytes),
+    sideBySide: [
+      table({ columns: ['Class', 'Result', 'fsync p50', 'fsync p99', 'Size', 'Node', 'Disk'], rows }),
+      reasonList([...unfit, ...unmeasuredReasons(hosts), ...doubts(hosts)]),
+    ],
+  };
+}
+
+/** The answer to “Which class should etcd use?” */
+function classesHeadline({ hosts, accepted }: Fleet, requestedBytes: number): string {
+  const measured = hosts.filter(hasProbe);
+  const [best] = measured;
+  if (best === undefined) return 'No StorageClass was measured.';
+  const namesOf = (wanted: Verdict): string[] =>
+    hosts.filter(({ verdict }) => verdict === wanted).map(({ host }) => host);
+  const [passed, open, failed] = [namesOf('pass'), namesOf('inconclusive'), namesOf('fail')];
+  return joined(
+    [
+      passed.length > 0 && `Use ${OR.format(passed)}.`,
+      failed.length > 0 && `Do not use ${OR.format(failed)}${accepted === true ? ' (accepted all the same)' : ''}.`,
+      open.length > 0 && `Cannot tell about ${AND.format(open)}.`,
+      best.verdict === 'pass' && `On ${best.host}, ${figuresOf(probeHeadline(best.probe))}`,
+      `Measured with a claim of ${formatBytes(requestedBytes)}; another size can have another speed.`,
+    ],
+    ' ',
+  );
+}
+
+function figuresOf(sentences: string): string {
+  return sentences.replace(/^(Yes|No)\. /, '');
+}
+
 /** The answer to “Are the disks good enough for etcd?” in one or two sentences. */
 function fleetHeadline({ hosts, verdict, accepted }: Fleet): string {
   const measured = hosts.filter(hasProbe);
   const worst = measured.at(-1);
   if (worst === undefined) return 'No disk was measured.';
-  const figures = probeHeadline(worst.probe).replace(/^(Yes|No)\. /, '');
+  const figures = figuresOf(probeHeadline(worst.probe));
   const missing = hosts.filter((one) => !hasProbe(one)).map(({ host }) => host);
   if (verdict === 'pass') {
     const [which, slowest] =
@@ -72,12 +154,21 @@ function fleetTable({ hosts, writeWaits }: Fleet): DataTable {
     rows: hosts.map(({ host, verdict, probe }) => {
       if (probe === undefined) return [host, 'not measured', '–', '–', '–', '–'];
       const latency = decidingLatency(probe);
-      const { device, filesystem, class: type } = probe.volume;
-      const disk = [device, filesystem, type].filter((part) => part !== null).join(', ');
-      return [host, { verdict }, orDash(latency, 'p50'), orDash(latency, 'p99'), waits.get(host) ?? '–', disk];
+      return [
+        host,
+        { verdict },
+        orDash(latency, 'p50'),
+        orDash(latency, 'p99'),
+        waits.get(host) ?? '–',
+        diskText(probe),
+      ];
     }),
     note: 'Write as leader: the p99 of the time that a write waits for disks and network if this host is the leader. It waits for the leader’s own sync and for the fastest followers that make a majority.',
   };
+}
+
+function diskText({ volume: { device, filesystem, class: type } }: Probe): string {
+  return [device, filesystem, type].filter((part) => part !== null).join(', ');
 }
 
 /** What needs attention, the most important first. */
@@ -86,20 +177,12 @@ function fleetReasons(fleet: Fleet): ProbeReason[] {
   const [slowest] = writeWaits;
   const fastest = writeWaits.at(-1);
   return [
-    ...hosts.flatMap(({ host, error }): ProbeReason[] =>
-      error === undefined ? [] : [{ verdict: 'inconclusive', text: `${host} was not measured: ${error}` }],
-    ),
+    ...unmeasuredReasons(hosts),
     ...sharedStorage.map(([a, b]): ProbeReason => ({
       verdict: 'warning',
       text: `${a} and ${b} slow each other down, so they share one storage backend. A fault of it stops both members: move one of them to other storage.`,
     })),
-    ...hosts.flatMap(({ host, probe, warning }): ProbeReason[] => {
-      const toDecide = probe && howToDecide(probe);
-      return [
-        ...(warning === undefined ? [] : [{ verdict: 'warning' as const, text: `${host}: ${warning}.` }]),
-        ...(toDecide === undefined ? [] : [{ verdict: 'inconclusive' as const, text: `${host}: ${toDecide}` }]),
-      ];
-    }),
+    ...doubts(hosts),
     ...(slowest !== undefined && fastest !== undefined && slowest.p99Ms > 2 * fastest.p99Ms
       ? [
           {
@@ -109,6 +192,22 @@ function fleetReasons(fleet: Fleet): ProbeReason[] {
         ]
       : []),
   ];
+}
+
+function unmeasuredReasons(hosts: readonly FleetHost[]): ProbeReason[] {
+  return hosts.flatMap(({ host, error }): ProbeReason[] =>
+    error === undefined ? [] : [{ verdict: 'inconclusive', text: `${host} was not measured: ${error}` }],
+  );
+}
+
+function doubts(hosts: readonly FleetHost[]): ProbeReason[] {
+  return hosts.flatMap(({ host, probe, warning }): ProbeReason[] => {
+    const toDecide = probe && howToDecide(probe);
+    return [
+      ...(warning === undefined ? [] : [{ verdict: 'warning' as const, text: `${host}: ${warning}.` }]),
+      ...(toDecide === undefined ? [] : [{ verdict: 'inconclusive' as const, text: `${host}: ${toDecide}` }]),
+    ];
+  });
 }
 
 /** Mean round trips: one row for each host, one column for each other host. */

@@ -1,0 +1,139 @@
+/** Why a claim gets no volume, and what is left of a volume when its claim is gone. */
+import { shellWord } from '../../common/base/shell.ts';
+import { quantityOf } from './class-manifest.ts';
+import type { Leftover } from './document.ts';
+import type { KubernetesEvent } from './kubectl.ts';
+
+/** What `kubectl get pvc -o json` tells about one claim, as far as it is used. */
+export interface KubernetesClaim {
+  readonly spec: { readonly volumeName?: string };
+  readonly status?: { readonly capacity?: { readonly storage?: string } };
+}
+
+/** The same for `kubectl get pv -o json`. */
+export interface KubernetesVolume {
+  readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
+  readonly spec: { readonly persistentVolumeReclaimPolicy?: string; readonly claimRef?: { readonly name: string } };
+  readonly status?: { readonly phase?: string; readonly message?: string };
+}
+
+export interface WaitingPod {
+  readonly isScheduled: boolean;
+  /** The oldest first. */
+  readonly podEvents: readonly KubernetesEvent[];
+  readonly claimEvents: readonly KubernetesEvent[];
+  /** Undefined if there is none yet, or it may not be read. */
+  readonly claim: KubernetesClaim | undefined;
+  readonly volumeBytes: number;
+  /** Undefined if they may not be listed. */
+  readonly knownClasses: readonly string[] | undefined;
+}
+
+export interface PendingReason {
+  readonly text: string;
+  /** Waiting does not help. */
+  readonly isFinal: boolean;
+}
+
+/** Source of the messages: Kubernetes 1.34, the controllers of persistent and ephemeral volumes, and the scheduler's volume binding. */
+export function pendingReason(waiting: WaitingPod): PendingReason | undefined {
+  const { isScheduled, podEvents, claim, claimEvents } = waiting;
+  const warnings = podEvents.filter(({ type }) => type === 'Warning');
+  const newest = (reason: string): string | undefined => warnings.findLast((one) => one.reason === reason)?.message;
+  if (isScheduled) {
+    const trouble = warnings.findLast(({ reason }) => reason !== 'FailedScheduling' && reason !== 'FailedBinding');
+    return trouble && { text: `its pod does not start (${trouble.message})`, isFinal: false };
+  }
+  const refusal = claim === undefined && claimEvents.length === 0 ? newest('FailedBinding') : undefined;
+  if (refusal?.includes('forbidden') === true) {
+    const next = refusal.includes('quota')
+      ? 'raise the quota, or use a smaller --volume-size'
+      : 'use another --volume-size or --namespace';
+    return {
+      text: `the namespace refuses the claim (${refusal.replace(/^.*forbidden: /, '')}): ${next}`,
+      isFinal: true,
+    };
+  }
+  const scheduling = newest('FailedScheduling')?.replace(/\.? (no new claims|preemption:).*$/, '');
+  const unbound = claim?.spec.volumeName === undefined ? unboundReason(waiting, scheduling ?? '') : undefined;
+  if (unbound !== undefined || scheduling === undefined) return unbound;
+  return { text: `no node takes its pod (${scheduling}): see --node-selector and --tolerate`, isFinal: false };
+}
+
+function unboundReason(
+  { claimEvents, knownClasses, volumeBytes }: WaitingPod,
+  scheduling: string,
+): PendingReason | undefined {
+  const pending = (why: string, isFinal: boolean): PendingReason => ({
+    text: `the claim stays Pending, because ${why}`,
+    isFinal,
+  });
+  const failure = claimEvents.findLast(({ type }) => type === 'Warning')?.message ?? '';
+  if (/^storageclass\S* ".*" not found/.test(failure)) {
+    if (knownClasses === undefined)
+      return pending('there is no such StorageClass: ask your administrator for the names', true);
+    const next =
+      knownClasses.length === 0 ? 'the cluster has none, so create one' : `use one of ${knownClasses.join(', ')}`;
+    return pending(`there is no such StorageClass: ${next}`, true);
+  }
+  const size = quantityOf(volumeBytes);
+  const next = 'add a PersistentVolume, or use a smaller --volume-size';
+  if (failure.includes('no volume plugin matched')) {
+    return pending(`the class has no provisioner and no free volume of ${size}: ${next}`, true);
+  }
+  if (scheduling.includes('find available persistent volumes')) {
+    const why = `the class has no free volume of ${size} and makes none on the nodes that take the pod (${scheduling}): ${next}`;
+    // A full node may have the volume, and get room.
+    return pending(why, !scheduling.includes('Insufficient'));
+  }
+  if (failure !== '') return pending(`its provisioner fails (${failure})`, false);
+  const asked = claimEvents.findLast(({ reason }) => reason === 'ExternalProvisioning')?.message;
+  if (asked === undefined) return undefined;
+  const provisioner = /provisioner ['"]([^'"]+)/.exec(asked)?.[1] ?? 'of the class';
+  return pending(`the provisioner ${provisioner} has made no volume: check that it is installed and runs`, false);
+}
+
+/** Whether Kubernetes is about to delete this volume, or to offer it again. */
+export function isBeingReclaimed({ spec, status }: KubernetesVolume): boolean {
+  return spec.persistentVolumeReclaimPolicy !== 'Retain' && status?.phase !== 'Failed';
+}
+
+/** A command for the user to type. */
+export function kubectlCommand(flags: readonly string[], ...args: readonly string[]): string {
+  return ['kubectl', ...flags, ...args].map(shellWord).join(' ');
+}
+
+/** `flags` name the cluster. */
+export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, flags: readonly string[]): Leftover {
+  const { name, annotations } = metadata;
+  const patch = (change: object): string =>
+    kubectlCommand(flags, 'patch', 'pv', name, '-p', JSON.stringify({ spec: change }));
+  if (spec.persistentVolumeReclaimPolicy !== 'Retain') {
+    const why = status?.message === undefined ? '' : ` (${status.message})`;
+    return {
+      text: `Kubernetes has not deleted the volume ${name}${why}. If it stays, remove it with this command, and then its storage by hand:`,
+      command: kubectlCommand(flags, 'delete', 'pv', name),
+    };
+  }
+  const stays = `The volume ${name} stays, because its reclaim policy is Retain.`;
+  // Deleting only the object would leave the storage behind it, and its bill.
+  if (annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined) {
+    return {
+      text: `${stays} To remove it with its storage:`,
+      command: patch({ persistentVolumeReclaimPolicy: 'Delete' }),
+    };
+  }
+  return {
+    text: `${stays} It was there before, so free it for the next claim, or else remove it with kubectl delete pv:`,
+    command: patch({ claimRef: null }),
+  };
+}
+
+/** For a user who may not list volumes. Without the right to read claims, the name is unknown too. */
+export function unseenLeftover(name: string | undefined, job: string, flags: readonly string[]): Leftover {
+  const volume = name === undefined ? `the volume of the claim that starts with ${job}` : `the volume ${name}`;
+  return {
+    text: `Cannot see whether ${volume} is gone. With the reclaim policy Retain it stays, and an administrator can remove it:`,
+    command: kubectlCommand(flags, 'delete', 'pv', name ?? 'NAME'),
+  };
+}

@@ -1,0 +1,132 @@
+/** The Job that probes a new volume of one StorageClass. It meets the `restricted` level of Kubernetes' "Pod Security Standards". */
+import { stringify } from 'yaml';
+import { shellWord } from '../../common/base/shell.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
+import { START_MS } from './job.ts';
+import { jobOf, labelsOf, MOUNT, NOBODY, READ_WITHIN_S, RESOURCES, SECURITY, type JobOptions } from './manifest.ts';
+import type { NodeRequirement } from './nodes.ts';
+
+export interface ClaimOptions {
+  readonly classes: readonly string[];
+  readonly volumeBytes: number;
+  /** Empty for any node. */
+  readonly nodes: readonly NodeRequirement[];
+  readonly tolerated: readonly string[];
+}
+
+interface ClassJobOptions
+  extends Omit<ClaimOptions, 'classes'>, Pick<JobOptions, 'name' | 'image' | 'args' | 'stdin' | 'deadlineS' | 'keptS'> {
+  readonly storageClass: string;
+  /** OpenShift gives each namespace its own users and groups, and refuses others. */
+  readonly isOpenShift: boolean;
+}
+
+const COMPONENT = { key: 'app.kubernetes.io/component', value: 'storage-class' };
+const VOLUME = 'disk';
+
+/** Source: Kubernetes, "Ephemeral Volumes": the pod owns the claim, so that it goes with the pod, whatever ends that. */
+export function classJob(options: ClassJobOptions): object {
+  const { name, storageClass, volumeBytes, nodes, tolerated, image, args, stdin, isOpenShift } = options;
+  const labels = { ...labelsOf(name), [COMPONENT.key]: COMPONENT.value };
+  const claim = {
+    accessModes: ['ReadWriteOnce'],
+    storageClassName: storageClass,
+    resources: { requests: { storage: quantityOf(volumeBytes) } },
+  };
+  return jobOf({
+    ...options,
+    labels,
+    completions: 1,
+    pod: {
+      securityContext: {
+        runAsNonRoot: true,
+        // A new volume belongs to root, until the kubelet gives it to fsGroup.
+        ...(!isOpenShift && { runAsUser: NOBODY, runAsGroup: NOBODY, fsGroup: NOBODY }),
+        seccompProfile: { type: 'RuntimeDefault' },
+      },
+      ...(nodes.length > 0 && {
+        affinity: {
+          nodeAffinity: {
+            requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: nodes }] },
+          },
+        },
+      }),
+      // Not the taint of control planes: a local volume there may share its disk with a running etcd.
+      ...(tolerated.length > 0 && { tolerations: tolerated.map((key) => ({ key, operator: 'Exists' })) }),
+      containers: [
+        {
+          name: 'probe',
+          image,
+          imagePullPolicy: 'IfNotPresent',
+          // Kubernetes would replace $(NAME), and reads $$ as one $.
+          args: args.map((word) => word.split('$').join('$$')),
+          ...(stdin && { stdin: true, stdinOnce: true }),
+          securityContext: SECURITY,
+          resources: RESOURCES,
+          volumeMounts: [{ name: VOLUME, mountPath: MOUNT }],
+        },
+      ],
+      volumes: [{ name: VOLUME, ephemeral: { volumeClaimTemplate: { metadata: { labels }, spec: claim } } }],
+    },
+  });
+}
+
+export function claimNameOf(pod: string): string {
+  return `${pod}-${VOLUME}`;
+}
+
+const SUFFIXES = { Gi: 2 ** 30, G: 1e9, Mi: 2 ** 20, M: 1e6, '': 1 };
+
+/** Exactly this size, as Kubernetes writes it. */
+export function quantityOf(sizeBytes: number): string {
+  const wholeBytes = Math.ceil(sizeBytes);
+  const [suffix, unitBytes] = Object.entries(SUFFIXES).find(([, each]) => wholeBytes % each === 0)!;
+  return `${wholeBytes / unitBytes}${suffix}`;
+}
+
+/** Assumed: enough to write the probe's files on a very slow volume. */
+const FILES_S = 600;
+
+/** The longest life of a pod. It matters if nobody is left to remove a pod whose claim stays Pending. */
+export function lifeS(durationS: number = DEFAULT_THRESHOLDS.alertWindow.value): number {
+  return Math.ceil(START_MS / 1_000 + durationS + FILES_S);
+}
+
+/** A Job's name is at most 63 characters, and the host name of its pod adds two. */
+const MOST_NAME_CHARACTERS = 61;
+
+/** Jobs for people who apply them themselves. `flags` are for `etcdmark probe`. */
+export function printedClassJobs(
+  options: ClaimOptions & { readonly image: string; readonly namespace: string | undefined },
+  flags: readonly string[],
+  durationS: number | undefined,
+): string {
+  const { classes, namespace } = options;
+  const jobs = classes.map((storageClass, turn) =>
+    classJob({
+      ...options,
+      storageClass,
+      name: `etcdmark-${turn + 1}-${storageClass.replaceAll('.', '-')}`
+        .slice(0, MOST_NAME_CHARACTERS)
+        .replace(/-+$/, ''),
+      args: ['probe', '--quiet', ...flags, `--turn=${turn}`, `--label=storage-class=${storageClass}`, MOUNT],
+      stdin: false,
+      isOpenShift: false,
+      deadlineS: (turn + 1) * lifeS(durationS),
+      keptS: READ_WITHIN_S,
+    }),
+  );
+  const kubectl = namespace === undefined ? 'kubectl' : `kubectl --namespace ${shellWord(namespace)}`;
+  const ours = `--selector app.kubernetes.io/name=etcdmark,${COMPONENT.key}=${COMPONENT.value}`;
+  const notes = [
+    'One Job for each StorageClass; they take turns. A Job completes if its class passes.',
+    'On OpenShift, remove runAsUser, runAsGroup and fsGroup.',
+    `Apply them: ${kubectl} apply --filename FILE`,
+    `Read the results: ${kubectl} logs ${ours}`,
+    `If a pod stays Pending: ${kubectl} describe pods,pvc ${ours}`,
+    `Remove them with their claims, which otherwise stay for a day: ${kubectl} delete jobs ${ours}`,
+    'A volume with the reclaim policy Retain stays even then: kubectl get pv shows it as Released.',
+  ];
+  const documents = jobs.map((job) => stringify(job, { aliasDuplicateObjects: false, version: '1.1' }));
+  return `${notes.map((note) => `# ${note}\n`).join('')}${documents.join('---\n')}`;
+}

@@ -1,0 +1,158 @@
+/**
+ * Runs a Job, connects to the agents in its pods, and removes it. An agent ends when its connection ends, and Kubernetes removes the
+ * finished Job with its pods, also if this process is gone.
+ */
+import { randomBytes } from 'node:crypto';
+import type { Clock } from '../../common/base/clock.ts';
+import { errorMessage, OperationError } from '../../common/base/errors.ts';
+import { pause } from '../../common/platform/clock.ts';
+import type { Agent, StartedAgents } from './channel.ts';
+import type { Kubectl, KubectlOptions } from './kubectl.ts';
+import { podState, type KubernetesPod, type PodState } from './manifest.ts';
+
+export interface KubernetesOptions extends KubectlOptions {
+  readonly image: string;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly onNotice: (text: string) => void;
+}
+
+/** If this process is gone, Kubernetes removes the finished Job after this time. */
+export const KEPT_S = 30;
+
+export const POLL_MS = 1_000;
+/** Assumed: long enough to pull the image over a slow network. */
+export const START_MS = 180_000;
+/** Without pods for this long, the reason is in the events. */
+const NO_PODS_MS = 5_000;
+
+export function jobName(): string {
+  return `etcdmark-${randomBytes(4).toString('hex')}`;
+}
+
+export const selectorOf = (job: string): string => `app.kubernetes.io/instance=${job}`;
+
+const byHost = (a: { readonly host: string }, b: { readonly host: string }): number =>
+  a.host.localeCompare(b.host, 'en', { numeric: true });
+
+interface Place {
+  readonly host: string;
+  readonly address: string | undefined;
+  readonly pod: StartedPod | undefined;
+}
+
+interface StartedJob {
+  readonly name: string;
+  readonly job: object;
+  readonly count: number;
+  /** What to remove from a node that was down at the end. */
+  readonly leftover: string;
+  /** What to do if the cluster refuses the pods for this reason. */
+  readonly refusalHint: (why: string) => string;
+  /** Asked again and again about a pod that waits. An answer ends the wait, as the reason of its failure. */
+  readonly whyHopeless?: (pod: StartedPod, waitedMs: number) => Promise<string | undefined>;
+  /** The last chance to look at what belongs to the Job. */
+  readonly beforeRemoval?: () => Promise<void>;
+}
+
+/** Creates the Job and connects to the agents in its pods. `placesOf` says what runs where. */
+export async function startJob(
+  started: StartedJob,
+  options: KubernetesOptions,
+  kubectl: Kubectl,
+  placesOf: (pods: readonly StartedPod[]) => readonly Place[],
+): Promise<StartedAgents> {
+  const { name, job, leftover, beforeRemoval } = started;
+  const { signal, clock, onNotice } = options;
+  const agents: Agent[] = [];
+  const failed: { host: string; error: string }[] = [];
+  const close = async (): Promise<void> => {
+    await Promise.all(agents.map((agent) => agent.close()));
+    await beforeRemoval?.();
+    const remove = ['delete', 'job', name, '--ignore-not-found', '--cascade=foreground', '--wait', '--timeout=60s'];
+    try {
+      await kubectl.run(remove);
+    } catch {
+      // A node that is gone never confirms the end of its pod.
+      const left = await kubectl.list<KubernetesPod>('pods', '--selector', selectorOf(name));
+      for (const { metadata, spec } of left) {
+        onNotice(`${spec.nodeName ?? metadata.name}: its pod did not end. ${leftover}`);
+        await kubectl.run(['delete', 'pod', metadata.name, '--ignore-not-found', '--force', '--grace-period=0']);
+      }
+      await kubectl.run(remove);
+    }
+  };
+  try {
+    await kubectl.run(['create', '-f', '-'], JSON.stringify(job));
+    const pods = await startedPods(started, options, kubectl);
+    await Promise.all(
+      placesOf(pods).map(async ({ host, address, pod }) => {
+        try {
+          if (pod?.state.kind !== 'running') {
+            throw new OperationError(
+              pod?.state.kind === 'failed' ? pod.state.why : await whyNot(kubectl, name, pod?.name),
+            );
+          }
+          const agent = kubectl.attach(host, pod.name, clock);
+          await agent.call('ping', {});
+          agents.push({ ...agent, address });
+        } catch (error) {
+          signal.throwIfAborted();
+          failed.push({ host, error: errorMessage(error) });
+          onNotice(`${host}: ${errorMessage(error)}`);
+        }
+      }),
+    );
+    agents.sort(byHost);
+    failed.sort(byHost);
+    return { agents, failed, close };
+  } catch (error) {
+    await close().catch((left: unknown) => onNotice(`could not remove the Job ${name}: ${errorMessage(left)}`));
+    throw error;
+  }
+}
+
+export interface StartedPod {
+  readonly name: string;
+  /** Undefined while no node has been found for it. */
+  readonly node: string | undefined;
+  readonly state: PodState;
+}
+
+/** The pods, as soon as each one runs or has failed. */
+async function startedPods(
+  { name: job, count, refusalHint, whyHopeless }: StartedJob,
+  { clock, signal, image }: KubernetesOptions,
+  kubectl: Kubectl,
+): Promise<StartedPod[]> {
+  const startMs = clock.nowMs();
+  for (;;) {
+    signal.throwIfAborted();
+    const listed = await kubectl.list<KubernetesPod>('pods', '--selector', selectorOf(job));
+    const waitedMs = clock.nowMs() - startMs;
+    const pods = await Promise.all(
+      listed.map(async (one): Promise<StartedPod> => {
+        const pod = { name: one.metadata.name, node: one.spec.nodeName, state: podState(one, image) };
+        const why = pod.state.kind === 'waiting' ? await whyHopeless?.(pod, waitedMs) : undefined;
+        return why === undefined ? pod : { ...pod, state: { kind: 'failed', why } };
+      }),
+    );
+    const isSettled = pods.length === count && pods.every(({ state }) => state.kind !== 'waiting');
+    if (isSettled || waitedMs > START_MS) return pods;
+    if (listed.length === 0 && waitedMs > NO_PODS_MS) {
+      const why = await whyNot(kubectl, job);
+      if (/forbidden|violates/.test(why)) {
+        throw new OperationError(`the cluster refuses the pods: ${why}. ${refusalHint(why)}`);
+      }
+    }
+    await pause(clock, POLL_MS);
+  }
+}
+
+/** The newest warning about a Job or one of its pods. */
+async function whyNot(kubectl: Kubectl, job: string, pod?: string): Promise<string> {
+  const about = (await kubectl.events()).filter(
+    ({ involvedObject: { name } }) => name === pod || (pod === undefined && name.startsWith(job)),
+  );
+  return about.findLast(({ type }) => type === 'Warning')?.message ?? 'the pod did not start in time';
+}

@@ -1,0 +1,70 @@
+/** `kubectl` does the talking to a cluster, so that kubeconfig, contexts and logins work as the user knows them. */
+import { spawn } from 'node:child_process';
+import { execa } from 'execa';
+import type { Clock } from '../../common/base/clock.ts';
+import { OperationError } from '../../common/base/errors.ts';
+import { connectAgent, type Agent } from './channel.ts';
+
+export interface KubectlOptions {
+  /** `--context` and `--kubeconfig` for kubectl. */
+  readonly flags: readonly string[];
+  /** By default that of the context. */
+  readonly namespace: string | undefined;
+}
+
+export interface KubernetesEvent {
+  readonly type: string;
+  readonly reason?: string;
+  readonly message: string;
+  readonly involvedObject: { readonly name: string };
+}
+
+export interface Kubectl {
+  run(args: readonly string[], input?: string): Promise<string>;
+  list<Item>(...args: readonly string[]): Promise<Item[]>;
+  /** The oldest first. Empty if they cannot be read. */
+  events(...args: readonly string[]): Promise<KubernetesEvent[]>;
+  attach(host: string, pod: string, clock: Clock): Agent;
+}
+
+/** The flags with which kubectl reaches the same cluster and namespace. */
+export function scopeFlags({ flags, namespace }: KubectlOptions): string[] {
+  return [...flags, ...(namespace === undefined ? [] : ['--namespace', namespace])];
+}
+
+export function kubectlFor(options: KubectlOptions): Kubectl {
+  const global = scopeFlags(options);
+  const run = async (args: readonly string[], input = ''): Promise<string> => {
+    // Its own process group, so that Ctrl-C does not end it before it has cleaned up.
+    const { stdout, stderr, exitCode, failed, code } = await execa('kubectl', [...global, ...args], {
+      cleanup: false,
+      input,
+      reject: false,
+      detached: true,
+      maxBuffer: 100_000_000,
+    });
+    if (code === 'ENOENT') throw new OperationError('kubectl is not installed: --kubernetes needs it in PATH');
+    if (failed) throw new OperationError(`kubectl ${args[0]!}: ${lastLine(stderr) ?? `exit code ${exitCode}`}`);
+    return stdout;
+  };
+  const list = async <Item>(...args: readonly string[]): Promise<Item[]> =>
+    (JSON.parse(await run(['get', ...args, '-o', 'json'])) as { items: Item[] }).items;
+  return {
+    run,
+    list,
+    events: (...args) =>
+      list<KubernetesEvent>('events', '--sort-by=.metadata.creationTimestamp', ...args).catch(() => []),
+    attach: (host, pod, clock) => {
+      const args = [...global, 'attach', '--stdin', '--quiet', pod];
+      const child = spawn('kubectl', args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
+      child.on('error', () => undefined);
+      const explain = (stderr: string): string =>
+        `the connection to its pod ended (${lastLine(stderr) ?? 'without a message'})`;
+      return connectAgent({ host, child, clock, explain });
+    },
+  };
+}
+
+function lastLine(text: string): string | undefined {
+  return text.trim().split('\n').at(-1)!.trim() || undefined;
+}

@@ -1,0 +1,191 @@
+/**
+ * Measures a new volume of each StorageClass. Each is removed before the next is claimed: classes may share a backend, and the quota
+ * of a namespace may allow only one claim.
+ */
+import { definedOf } from '../../common/base/defined.ts';
+import { errorMessage } from '../../common/base/errors.ts';
+import { pause } from '../../common/platform/clock.ts';
+import type { HostProbeOptions } from './agent.ts';
+import type { FleetEnvironment } from './channel.ts';
+import {
+  isBeingReclaimed,
+  kubectlCommand,
+  pendingReason,
+  unseenLeftover,
+  volumeLeftover,
+  type KubernetesClaim,
+  type KubernetesVolume,
+} from './claims.ts';
+import { claimNameOf, classJob, lifeS, type ClaimOptions } from './class-manifest.ts';
+import type { Leftover, MeasuredHost } from './document.ts';
+import {
+  jobName,
+  KEPT_S,
+  POLL_MS,
+  selectorOf,
+  START_MS,
+  startJob,
+  type KubernetesOptions,
+  type StartedPod,
+} from './job.ts';
+import { kubectlFor, scopeFlags, type Kubectl, type KubernetesEvent } from './kubectl.ts';
+import { MOUNT } from './manifest.ts';
+import { probeHost } from './probe-fleet.ts';
+
+/** Assumed: the controllers have acted on a new claim by then, and the quota no longer counts the one before. */
+const SETTLE_MS = 10_000;
+/** Assumed: enough for a provisioner to detach and delete a volume. */
+const RECLAIM_MS = 60_000;
+
+interface Cluster extends KubernetesOptions, ClaimOptions {
+  readonly kubectl: Kubectl;
+  readonly isOpenShift: boolean;
+  /** Undefined if they may not be listed. */
+  readonly knownClasses: readonly string[] | undefined;
+}
+
+/** Throws OperationError if the cluster cannot be reached. */
+export async function probeClasses(
+  options: KubernetesOptions & ClaimOptions,
+  probe: HostProbeOptions,
+  environment: FleetEnvironment,
+  kubectl: Kubectl = kubectlFor(options),
+): Promise<MeasuredHost[]> {
+  const isOpenShift = (await kubectl.run(['api-versions'])).includes('security.openshift.io/');
+  // Only for messages: volumes that were made by hand can have a class for which there is no object.
+  const known = await kubectl.list<{ metadata: { name: string } }>('storageclasses').catch(() => undefined);
+  const cluster = { ...options, kubectl, isOpenShift, knownClasses: known?.map(({ metadata }) => metadata.name) };
+  const measured: MeasuredHost[] = [];
+  for (const storageClass of options.classes) {
+    measured.push(
+      options.signal.aborted
+        ? { host: storageClass, error: 'interrupted before its turn' }
+        : await probeClass(storageClass, cluster, { ...probe, path: MOUNT }, environment),
+    );
+  }
+  return measured;
+}
+
+async function probeClass(
+  storageClass: string,
+  cluster: Cluster,
+  probe: HostProbeOptions,
+  environment: FleetEnvironment,
+): Promise<MeasuredHost> {
+  const { kubectl, classes, signal } = cluster;
+  const phase = `${storageClass} (${classes.indexOf(storageClass) + 1} of ${classes.length})`;
+  const name = jobName();
+  const args = ['fleet', 'agent'];
+  const job = classJob({
+    ...cluster,
+    name,
+    storageClass,
+    args,
+    stdin: true,
+    deadlineS: lifeS(probe.durationS),
+    keptS: KEPT_S,
+  });
+  const seen: { node?: string | undefined; claim?: KubernetesClaim | undefined; unremoved?: Leftover } = {};
+  let measured: MeasuredHost;
+  environment.onProgress(`${phase}: waiting for a volume`, { elapsedS: 0 });
+  try {
+    const { agents, failed, close } = await startJob(
+      {
+        name,
+        job,
+        count: 1,
+        leftover: 'Its volume may stay attached to the node',
+        refusalHint: () => 'Use a namespace that allows them, with --namespace',
+        whyHopeless: pendingWatch(storageClass, name, cluster),
+        beforeRemoval: async () => {
+          environment.onProgress(`${phase}: removing the claim`, { elapsedS: 0 });
+          seen.claim = await claimOf(name, kubectl);
+        },
+      },
+      cluster,
+      kubectl,
+      ([pod]) => {
+        seen.node = pod?.node;
+        return [{ host: storageClass, address: undefined, pod }];
+      },
+    );
+    measured = agents[0] === undefined ? failed[0]! : await probeHost(agents[0], { probe }, environment, phase);
+    await close().catch((error: unknown) => {
+      seen.unremoved = {
+        text: `The Job ${name} and its claim could not be removed (${errorMessage(error)}). Kubernetes removes them later, or now with:`,
+        command: kubectlCommand(scopeFlags(cluster), 'delete', 'job', name),
+      };
+    });
+  } catch (error) {
+    measured = { host: storageClass, error: signal.aborted ? 'interrupted before its probe' : errorMessage(error) };
+  }
+  const { node, claim, unremoved } = seen;
+  const volume = claim?.spec.volumeName;
+  const leftover = unremoved ?? (await leftoverOf(name, volume, node !== undefined, cluster));
+  const facts = definedOf({ node, volume, capacity: claim?.status?.capacity?.storage });
+  return { ...measured, claim: facts, ...definedOf({ leftover }) };
+}
+
+/** Undefined if there is none, or it may not be read. */
+async function claimOf(job: string, kubectl: Kubectl): Promise<KubernetesClaim | undefined> {
+  const claims = await kubectl.list<KubernetesClaim>('pvc', '--selector', selectorOf(job)).catch(() => []);
+  return claims[0];
+}
+
+/** Says once what the pod waits for, and gives it up if that cannot come or the time is over. */
+function pendingWatch(
+  storageClass: string,
+  job: string,
+  { kubectl, knownClasses, volumeBytes, onNotice }: Cluster,
+): (pod: StartedPod, waitedMs: number) => Promise<string | undefined> {
+  const eventsOf = (name: string): Promise<KubernetesEvent[]> =>
+    kubectl.events('--field-selector', `involvedObject.name=${name}`);
+  let told: string | undefined;
+  return async ({ name, node }, waitedMs) => {
+    if (waitedMs < SETTLE_MS) return undefined;
+    const [podEvents, claimEvents, claim] = await Promise.all([
+      eventsOf(name),
+      eventsOf(claimNameOf(name)),
+      claimOf(job, kubectl),
+    ]);
+    const reason = pendingReason({
+      isScheduled: node !== undefined,
+      podEvents,
+      claimEvents,
+      claim,
+      knownClasses,
+      volumeBytes,
+    });
+    if (reason?.isFinal === true) return reason.text;
+    if (waitedMs > START_MS) {
+      return (
+        reason?.text ?? 'its pod did not start in time, and no event that you may read says why: see kubectl get events'
+      );
+    }
+    if (reason !== undefined && reason.text !== told) {
+      told = reason.text;
+      onNotice(`${storageClass}: waiting for up to ${START_MS / 60_000} minutes; so far ${told}`);
+    }
+    return undefined;
+  };
+}
+
+/** What is left of the volume of a Job that was removed. `wasScheduled` shows that there was one, even if its name is unknown. */
+async function leftoverOf(
+  job: string,
+  name: string | undefined,
+  wasScheduled: boolean,
+  { kubectl, clock, flags }: Cluster,
+): Promise<Leftover | undefined> {
+  // A volume that was being made at the end has its claim's name, although the claim never had the volume's.
+  const which = name === undefined ? [] : ['--field-selector', `metadata.name=${name}`];
+  const startMs = clock.nowMs();
+  for (;;) {
+    const volumes = await kubectl.list<KubernetesVolume>('pv', ...which).catch(() => undefined);
+    if (volumes === undefined) return name !== undefined || wasScheduled ? unseenLeftover(name, job, flags) : undefined;
+    const volume = volumes.find(({ spec }) => spec.claimRef?.name.startsWith(`${job}-`));
+    if (volume === undefined) return undefined;
+    if (!isBeingReclaimed(volume) || clock.nowMs() - startMs > RECLAIM_MS) return volumeLeftover(volume, flags);
+    await pause(clock, POLL_MS);
+  }
+}

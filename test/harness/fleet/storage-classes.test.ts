@@ -1,0 +1,262 @@
+import { describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import type { Agent } from '../../../src/harness/fleet/channel.ts';
+import { pendingReason, volumeLeftover, type WaitingPod } from '../../../src/harness/fleet/claims.ts';
+import { classJob, quantityOf } from '../../../src/harness/fleet/class-manifest.ts';
+import { classesDocument, parseNodeSelector, probeClasses } from '../../../src/harness/fleet/index.ts';
+import type { Kubectl, KubernetesEvent } from '../../../src/harness/fleet/kubectl.ts';
+import { render } from '../../../src/harness/report/index.ts';
+import { parseResult } from '../../../src/harness/store/parse-result.ts';
+import { runCli } from '../../support/cli.ts';
+import { ManualClock } from '../../support/manual-clock.ts';
+import { buildProbe } from '../../support/run-builder.ts';
+
+const GIB = 2 ** 30;
+const CLAIMS = { volumeBytes: 8 * GIB, nodes: [], tolerated: [], image: 'etcdmark' };
+const PRINT = ['fleet', 'probe', '--kubernetes', '--print-yaml'];
+
+const event = (reason: string, message: string, type = 'Warning'): KubernetesEvent => ({
+  type,
+  reason,
+  message,
+  involvedObject: { name: '' },
+});
+const UNKNOWN = event('ProvisioningFailed', 'storageclass.storage.k8s.io "nope" not found');
+const EXTERNAL = event(
+  'ExternalProvisioning',
+  "Waiting for a volume to be created either by the external provisioner 'ebs.csi.aws.com' or",
+  'Normal',
+);
+
+describe('the Job of a class', () => {
+  const textOf = (isOpenShift: boolean, args: string[] = []): string =>
+    JSON.stringify(
+      classJob({ ...CLAIMS, name: 'a', storageClass: 'b', args, stdin: true, deadlineS: 1, keptS: 1, isOpenShift }),
+    );
+
+  it('fits the restricted policy, stays off control planes, and owns its claim', () => {
+    const text = textOf(false);
+    expect(text).not.toMatch(/hostPath|hostNetwork|tolerations|"add"/);
+    for (const part of [
+      '"runAsNonRoot":true',
+      '"fsGroup":65534',
+      'RuntimeDefault',
+      '"drop":["ALL"]',
+      '"allowPrivilegeEscalation":false',
+      '"ephemeral"',
+      'ttlSecondsAfterFinished',
+    ])
+      expect(text).toContain(part);
+  });
+
+  it('leaves user and group to OpenShift', () => {
+    expect(textOf(true)).not.toMatch(/runAsUser|runAsGroup|fsGroup/);
+  });
+
+  it('keeps Kubernetes from expanding its arguments', () => {
+    expect(textOf(false, ['a=$(HOME)'])).toContain('a=$$(HOME)');
+  });
+
+  it('claims exactly the size', () => {
+    expect([8 * GIB, 20e9, 1.5 * GIB, 1e9 + 1].map(quantityOf)).toEqual(['8Gi', '20G', '1536Mi', '1000000001']);
+  });
+
+  it('takes a selector as kubectl does', () => {
+    expect(parseNodeSelector('a=1, b!=2,c,!d,e in (3, 4)')).toEqual([
+      { key: 'a', operator: 'In', values: ['1'] },
+      { key: 'b', operator: 'NotIn', values: ['2'] },
+      { key: 'c', operator: 'Exists' },
+      { key: 'd', operator: 'DoesNotExist' },
+      { key: 'e', operator: 'In', values: ['3', '4'] },
+    ]);
+  });
+});
+
+describe('the command', () => {
+  it('prints a Job with the full probe for each class', async () => {
+    const options = [
+      '--storage-class',
+      `no,${'a.'.repeat(60)}b`,
+      '--nodes=300',
+      '--set=jobs=50',
+      '--database-size=4GB',
+      '--budget=8ms',
+    ];
+    const { stdout } = await runCli([...PRINT, ...options]);
+    const names = parseAllDocuments(stdout).map((job) => job.getIn(['metadata', 'name']));
+    expect(names).toEqual(['etcdmark-1-no', expect.stringMatching(/^[a-z0-9-]{1,60}[a-z]$/)]);
+    // kubectl reads YAML 1.1, in which a bare no is false.
+    for (const part of [
+      'storageClassName: "no"',
+      'storage: 12Gi',
+      '--nodes=300',
+      '--set=jobs=50',
+      '--database-size=4000000000B',
+      '--budget=8ms',
+      '--turn=1',
+    ])
+      expect(stdout).toContain(part);
+    expect(stdout).not.toContain('--rate');
+  });
+
+  it.each([
+    ['--storage-class=a /data', 'remove the path /data'],
+    ['--storage-class=a --hosts=h', 'remove --hosts'],
+    ['--storage-class=a --all-at-once', 'remove --all-at-once'],
+    ['--storage-class=a --distribution=k3s', 'remove --distribution'],
+    ['--storage-class=a --peer-rtt-ms=5', 'remove --peer-rtt-ms'],
+    ['--storage-class=a --peer-port=1', 'remove --peer-port'],
+    ['--storage-class=a --profile=profiles/ci-200-jobs.yaml', 'cannot read --profile'],
+    ['--storage-class=a --volume-size=8Mi', 'at least 1Gi'],
+    ['--storage-class=a --node-selector=a=b=c', 'not a selector'],
+    ['--storage-class=a,a', 'names a twice'],
+    ['--storage-class=a,', 'not the name of a StorageClass'],
+    ['--volume-size=8Gi', 'add --storage-class'],
+    ['--storage-class=a --kubernetes=false', 'needs --kubernetes'],
+  ])('refuses %s', async (words, text) => {
+    const start = PRINT.filter((word) => !words.includes(`${word}=`));
+    const { exitCode, stderr } = await runCli([...start, ...words.split(' ')]);
+    expect([exitCode, stderr]).toEqual([2, expect.stringContaining(text)]);
+  });
+});
+
+describe('a claim that stays Pending', () => {
+  const quota = event(
+    'FailedBinding',
+    'ephemeral volume disk: persistentvolumeclaims "c" is forbidden: exceeded quota: q',
+  );
+  const noVolume = "0/1 nodes are available: 1 node(s) didn't find available persistent volumes to bind";
+  const reasonOf = (changes: Partial<WaitingPod>) =>
+    pendingReason({
+      isScheduled: false,
+      podEvents: [],
+      claimEvents: [],
+      claim: undefined,
+      volumeBytes: 8 * GIB,
+      knownClasses: ['a', 'b'],
+      ...changes,
+    });
+
+  it.each<[string, boolean, Partial<WaitingPod>]>([
+    ['use one of a, b', true, { claimEvents: [UNKNOWN] }],
+    ['ask your administrator', true, { claimEvents: [UNKNOWN], knownClasses: undefined }],
+    ['exceeded quota: q', true, { podEvents: [quota] }],
+    ['no provisioner', true, { claimEvents: [event('ProvisioningFailed', 'no volume plugin matched name: x')] }],
+    ['no free volume of 8Gi', true, { podEvents: [event('FailedScheduling', noVolume)] }],
+    ['Insufficient cpu', false, { podEvents: [event('FailedScheduling', `${noVolume}, 1 Insufficient cpu`)] }],
+    ['provisioner ebs.csi.aws.com', false, { claimEvents: [EXTERNAL] }],
+    ['fails (throttled)', false, { claimEvents: [EXTERNAL, event('ProvisioningFailed', 'throttled')] }],
+    ['does not start (no device)', false, { isScheduled: true, podEvents: [event('FailedMount', 'no device')] }],
+  ])('says "%s", which is final: %s', (text, isFinal, changes) => {
+    expect(reasonOf(changes)).toEqual({ text: expect.stringContaining(text) as string, isFinal });
+  });
+
+  it('is not blamed for what is over', () => {
+    expect(reasonOf({ podEvents: [quota], claim: { spec: {} } })).toBeUndefined();
+    expect(reasonOf({ claimEvents: [UNKNOWN], claim: { spec: { volumeName: 'v' } } })).toBeUndefined();
+  });
+});
+
+it('a retained volume is removed with its storage only if it was made for the claim', () => {
+  const commandOf = (annotations: Record<string, string>): string =>
+    volumeLeftover({ metadata: { name: 'v', annotations }, spec: { persistentVolumeReclaimPolicy: 'Retain' } }, [
+      '--context=a b',
+    ]).command;
+  expect(commandOf({})).toBe(`kubectl '--context=a b' patch pv v -p '{"spec":{"claimRef":null}}'`);
+  expect(commandOf({ 'pv.kubernetes.io/provisioned-by': 'x' })).toContain('"Delete"');
+});
+
+describe('measuring classes', () => {
+  interface Cluster {
+    readonly policy?: string;
+    readonly isLimited?: boolean;
+    readonly interruptAt?: 'create' | 'probe';
+  }
+
+  /** The classes `fast` and `slow` give a volume, `csi` has no running provisioner, and no other exists. */
+  async function measure(classes: string[], { policy = 'Delete', isLimited = false, interruptAt }: Cluster = {}) {
+    const interruption = new AbortController();
+    const clock = new ManualClock();
+    const steps: string[] = [];
+    let job = '';
+    let storageClass = '';
+    let volumeLooks = 0;
+    const isBound = (): boolean => ['fast', 'slow'].includes(storageClass);
+    const itemsOf = (kind: string | undefined): object[] => {
+      if (kind === 'pods') {
+        const status = isBound()
+          ? { phase: 'Running', containerStatuses: [{ state: { running: {} } }] }
+          : { phase: 'Pending' };
+        return [{ metadata: { name: `${job}-0` }, spec: isBound() ? { nodeName: 'node-1' } : {}, status }];
+      }
+      if (kind === 'pvc') return [{ spec: isBound() ? { volumeName: 'pv-1' } : {} }];
+      if (isLimited) throw new Error('forbidden');
+      if (kind === 'storageclasses') return [{ metadata: { name: 'fast' } }];
+      const spec = { persistentVolumeReclaimPolicy: policy, claimRef: { name: `${job}-0-disk` } };
+      return isBound() && (policy === 'Retain' || volumeLooks++ < 2) ? [{ metadata: { name: 'pv-1' }, spec }] : [];
+    };
+    const call = (name: string): Promise<unknown> => {
+      if (name === interruptAt) interruption.abort();
+      return Promise.resolve(name === 'probe' ? buildProbe({ medianMs: storageClass === 'fast' ? 1 : 80 }) : {});
+    };
+    const kubectl: Kubectl = {
+      run: ([verb], input = '') => {
+        if (verb === 'create')
+          [, job = '', storageClass = ''] = /"name":"(.*?)".*"storageClassName":"(.*?)"/.exec(input)!;
+        if (verb === interruptAt) interruption.abort();
+        if (verb !== 'api-versions') steps.push(`${verb} ${storageClass}`);
+        return Promise.resolve('');
+      },
+      list: <Item>(kind?: string) => Promise.resolve().then(() => itemsOf(kind) as Item[]),
+      events: (...args) =>
+        Promise.resolve(args.at(-1)?.endsWith('-disk') ? [storageClass === 'csi' ? EXTERNAL : UNKNOWN] : []),
+      attach: (host) => ({ host, address: undefined, call, close: () => Promise.resolve() }) as Agent,
+    };
+    const environment = { clock, signal: interruption.signal, onNotice: () => undefined, onProgress: () => undefined };
+    const options = { ...CLAIMS, ...environment, classes, flags: [], namespace: undefined };
+    const ticking = setInterval(() => clock.advance(5_000), 0);
+    const measured = await probeClasses(options, {}, environment, kubectl).finally(() => clearInterval(ticking));
+    return { steps, fleet: classesDocument(measured, 8 * GIB, { warnAboveMs: 10, accepted: false }) };
+  }
+
+  it('removes each claim before the next, goes on after a Pending one, and says which class to use', async () => {
+    const classes = ['nope', 'slow', 'csi', 'fast'];
+    const { steps, fleet } = await measure(classes);
+    expect(steps).toEqual(classes.flatMap((name) => [`create ${name}`, `delete ${name}`]));
+    expect(fleet).toMatchObject({
+      verdict: 'fail',
+      storageClasses: { recommended: 'fast' },
+      timeouts: [],
+      writeWaits: [],
+    });
+    const text = await render(parseResult(JSON.stringify(fleet), 'result'), 'markdown');
+    for (const part of [
+      'Use fast. Do not use slow. Cannot tell about csi and nope.',
+      'use one of fast',
+      'has made no volume',
+    ])
+      expect(text).toContain(part);
+    expect(text).not.toMatch(/as leader|round trip|heartbeat|Left in the cluster/i);
+  });
+
+  it('recommends no class that did not pass', async () => {
+    expect((await measure(['slow', 'nope'])).fleet.storageClasses).not.toHaveProperty('recommended');
+  });
+
+  it.each(['create', 'probe'] as const)(
+    'removes the claim after Ctrl-C at %s, and names a volume that stays',
+    async (interruptAt) => {
+      const { steps, fleet } = await measure(['fast', 'slow'], { policy: 'Retain', interruptAt });
+      expect(steps).toEqual(['create fast', 'delete fast']);
+      expect(fleet.hosts).toMatchObject([
+        { leftover: { text: expect.stringContaining('pv-1 stays') as string } },
+        { error: 'interrupted before its turn' },
+      ]);
+    },
+  );
+
+  it('works without rights outside the namespace, and does not take the volume for gone', async () => {
+    const { fleet } = await measure(['fast'], { isLimited: true });
+    expect(fleet.hosts).toMatchObject([{ verdict: 'pass', leftover: { command: 'kubectl delete pv pv-1' } }]);
+  });
+});
