@@ -50,6 +50,8 @@ const DEVICE_WRITES_PER_SYNC = 2.13;
 const MOST_SYNCS_PER_S = 500;
 /** The share of a latency limit that the wait for IOPS or throughput may take. The rest is for the syncs, and in a commit for etcd's own work. Source: test/bench/plan-order.mjs. */
 const WAIT_SHARE = { wal: 0.45, commit: 0.4 };
+/** The p99 is set by the largest commits, not by the usual one. Source: test/bench/plan-order.mjs; without it, etcd missed at 20 MiB/s. */
+const RESERVE_PAGES = 64;
 /** Source: etcd's hardware guide has 10 MB/s for 100 MB and 100 MB/s for 1 GB. The longest time is assumed. */
 const COPY = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 /** The database, its copy during a defragmentation, and a snapshot. */
@@ -64,7 +66,7 @@ export function diskNeed(load: DiskLoad): DiskNeed {
   const share = rewritingShare(load);
   const { iops, mibPerS } = fastest([
     // A sync of the WAL may wait behind a whole commit.
-    speedFor(inBurst, WAIT_SHARE.wal * walFsyncHealthyP99.value),
+    speedFor([...inBurst, RESERVE_PAGES], WAIT_SHARE.wal * walFsyncHealthyP99.value),
     share >= WELL_WITHIN_SHARE * SLOW_SHARE && speedFor(inCompaction, WAIT_SHARE.commit * backendCommitP99.value),
   ]);
   const minimum = fastest([

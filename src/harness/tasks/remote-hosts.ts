@@ -153,7 +153,7 @@ export const CLASS_OPTIONS = {
   volumeBytes: option(
     '--volume-size',
     volumeSize,
-    `With --storage-class: the size to claim, which speed often follows (default: ${USUAL_VOLUME_GIB}Gi, or ${VOLUME_PER_DATABASE} times --database-size if that is more)`,
+    `With --storage-class: the size to claim, which speed often follows (default: that of --plan, or ${USUAL_VOLUME_GIB}Gi, or ${VOLUME_PER_DATABASE} times --database-size if that is more)`,
   ),
 };
 

@@ -42,6 +42,7 @@ import {
   wholeNumber,
   type Values,
 } from '../../tasks/options.ts';
+import { ACCEPTANCE_OPTIONS, readPlan } from '../../tasks/plan-file.ts';
 import { describedLoad, PROBED_CLUSTER } from '../../tasks/probe.ts';
 import { type ClusterArguments, OF_LOAD, without } from '../../tasks/your-cluster.ts';
 import {
@@ -72,6 +73,7 @@ const OPTIONS = {
   ),
   hosts: option('--hosts', text('HOST,...'), 'Hosts to measure over ssh, as you would name them to ssh'),
   kubernetes: toggle('--kubernetes', 'Measure the control-plane nodes of a Kubernetes cluster, with kubectl'),
+  ...ACCEPTANCE_OPTIONS,
   ...PROBED_CLUSTER,
   // Earlier releases had the selector under this name.
   nodes: {
@@ -149,6 +151,7 @@ export const fleetCommand = defineCommand({
     ['fleet probe --kubernetes --storage-class gp3,io2', 'Which StorageClass to use for a hosted control plane'],
   ],
   options: OPTIONS,
+  common: ['--hosts', '--kubernetes', '--storage-class', '--plan', '--sudo', '--duration', '--report'],
   run: async ({ nodes, ...given }, context) => {
     const args = typeof nodes === 'string' ? { ...given, nodes: undefined, nodeSelector: nodes } : { ...given, nodes };
     const { clock, signal, version, stdout, progress } = context;
@@ -183,7 +186,13 @@ export const fleetCommand = defineCommand({
       ? await startPods(args, context)
       : await startOnHosts(args, context);
     try {
-      const options = { path, budget: args.budget, ...load, ...definedOf({ durationS: args.durationS }) };
+      const options = {
+        path,
+        budget: args.budget,
+        requireMount: args.requireMount,
+        ...load,
+        ...definedOf({ durationS: args.durationS }),
+      };
       return await measureAndPrint(args, context, startedAt, async (environment, limits) => {
         const plan = { probe: options, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
         const measurement = await probeFleet(agents, plan, environment);
@@ -199,7 +208,11 @@ async function qualifyClasses(given: FleetArguments, context: CommandContext): P
   const args = without(given, ['peerRttMs'], context, (flag) => notForClasses(flag, ALTERNATIVES));
   // Also for the printed Jobs: a wrong profile should show here, and not in the log of a pod.
   const load = describedLoad(args, context);
-  const claims = claimsOf(args, args.volumeBytes ?? usualVolumeBytes(args.databaseBytes));
+  const plan = args.plan === undefined ? undefined : readPlan(args.plan, context);
+  const claims = claimsOf(
+    args,
+    args.volumeBytes ?? (plan?.target ?? plan)?.diskSizeBytes ?? usualVolumeBytes(args.databaseBytes),
+  );
   if (args.printYaml) {
     context.stdout.write(
       printedClassJobs({ ...kubernetesOptions(args, context), ...claims }, probeFlags(args), args.durationS),
@@ -269,6 +282,10 @@ function assertCombination(args: FleetArguments, { presetFlags = [] }: CommandCo
     '--tolerate': tolerate[0],
     '--print-yaml': printYaml || undefined,
   });
+  if (printYaml && args.plan !== undefined)
+    throw new UsageError('a printed Job cannot read --plan: remove it, or --print-yaml');
+  if (kubernetes && args.requireMount)
+    throw new UsageError('in a pod every volume is a mount of its own: remove --require-mount');
   if (kubernetes && args.sudo) throw new UsageError('--sudo has no effect with --kubernetes: remove it');
 }
 

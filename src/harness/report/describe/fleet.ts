@@ -16,12 +16,10 @@ import {
   table,
 } from '../blocks.ts';
 import { settingsSection } from './advice.ts';
-import { byPercentile, joined, machineFacts, machineText, orDash, reasonList, runAgain } from './parts.ts';
-import { howToDecide, probeAnswer, probeHeadline, type ProbeReason, probeReasons } from './probe-answer.ts';
+import { AND, OR, byPercentile, joined, machineFacts, machineText, orDash, reasonList, runAgain } from './parts.ts';
+import { type ProbeReason, probeReasons } from './probe-answer.ts';
+import { decidingText, probeNext, probeSentence, testedText } from './probe-summary.ts';
 import { probeEvidence } from './probe-evidence.ts';
-
-const AND = new Intl.ListFormat('en-GB');
-const OR = new Intl.ListFormat('en-GB', { type: 'disjunction' });
 
 export function describeFleet(fleet: Fleet): Blocks {
   const measured = fleet.hosts.filter(hasProbe);
@@ -39,8 +37,10 @@ export function describeFleet(fleet: Fleet): Blocks {
   return [
     answer({
       subject,
-      verdict: fleet.verdict,
+      // A cross above a class to use would say that there is none.
+      verdict: fleet.storageClasses?.recommended && fleet.verdict !== 'pass' ? undefined : fleet.verdict,
       text: headline,
+      about: measured[0] && testedText(measured[0].probe),
       partial: measured.some(({ probe }) => probe.partial),
       startedAt: fleet.startedAt,
     }),
@@ -80,25 +80,19 @@ function classesView(fleet: Fleet, requestedBytes: number): View {
     const latencies = (['p50', 'p99'] as const).map((name) => orDash(decidingLatency(probe), name));
     return [host, { verdict }, ...latencies, claim?.capacity ?? '–', claim?.node ?? '–', diskText(probe)];
   });
-  const unfit = hosts
-    .filter(hasProbe)
-    .filter(({ verdict }) => verdict !== 'pass')
-    .map(({ host, verdict, probe }) => ({ verdict, text: `${host}: ${figuresOf(probeAnswer(probe))}` }));
   return {
     subject: hosts.length === 1 ? '1 StorageClass' : `${hosts.length} StorageClasses`,
     headline: classesHeadline(fleet, requestedBytes),
     sideBySide: [
       table({ columns: ['Class', 'Result', 'fsync p50', 'fsync p99', 'Size', 'Node', 'Disk'], rows }),
-      reasonList([...unfit, ...unmeasuredReasons(hosts), ...doubts(hosts)]),
+      reasonList([...unmeasuredReasons(hosts), ...doubts(hosts)]),
     ],
   };
 }
 
 /** The answer to “Which class should etcd use?” */
 function classesHeadline({ hosts, accepted }: Fleet, requestedBytes: number): string {
-  const measured = hosts.filter(hasProbe);
-  const [best] = measured;
-  if (best === undefined) return 'No StorageClass was measured.';
+  if (!hosts.some(hasProbe)) return 'No StorageClass was measured.';
   const namesOf = (wanted: Verdict): string[] =>
     hosts.filter(({ verdict }) => verdict === wanted).map(({ host }) => host);
   const [passed, open, failed] = [namesOf('pass'), namesOf('inconclusive'), namesOf('fail')];
@@ -106,40 +100,32 @@ function classesHeadline({ hosts, accepted }: Fleet, requestedBytes: number): st
     [
       passed.length > 0 && `Use ${OR.format(passed)}.`,
       failed.length > 0 && `Do not use ${OR.format(failed)}${accepted === true ? ' (accepted all the same)' : ''}.`,
-      open.length > 0 && `Cannot tell about ${AND.format(open)}.`,
-      best.verdict === 'pass' && `On ${best.host}, ${figuresOf(probeHeadline(best.probe))}`,
+      open.length > 0 && `Inconclusive: ${AND.format(open)}.`,
       `Measured with a claim of ${formatBytes(requestedBytes)}; another size can have another speed.`,
     ],
     ' ',
   );
 }
 
-function figuresOf(sentences: string): string {
-  return sentences.replace(/^(Yes|No)\. /, '');
-}
-
-/** The answer to “Are the disks good enough for etcd?” in one or two sentences. */
+/** The answer to “Are the disks good enough for etcd?” */
 function fleetHeadline({ hosts, verdict, accepted }: Fleet): string {
   const measured = hosts.filter(hasProbe);
-  const worst = measured.at(-1);
-  if (worst === undefined) return 'No disk was measured.';
-  const figures = figuresOf(probeHeadline(worst.probe));
+  if (measured.length === 0) return 'No disk was measured.';
   const missing = hosts.filter((one) => !hasProbe(one)).map(({ host }) => host);
-  if (verdict === 'pass') {
-    const [which, slowest] =
-      hosts.length === 1 ? ['The disk', ''] : [`All ${hosts.length} disks`, `The slowest is that of ${worst.host}: `];
-    return `Yes. ${which} ${hosts.length === 1 ? 'is' : 'are'} fast enough for etcd. ${slowest}${figures}`;
+  if (verdict === 'inconclusive' && missing.length > 0) {
+    return `Inconclusive: ${AND.format(missing)} ${missing.length === 1 ? 'was' : 'were'} not measured`;
   }
-  if (verdict === 'fail') {
-    const failed = measured.filter((one) => one.verdict === 'fail').map(({ host }) => host);
-    const are = failed.length === 1 ? `The disk of ${failed[0]} is` : `The disks of ${AND.format(failed)} are`;
-    const last = failed.length === 1 ? figures : `The slowest is that of ${worst.host}: ${figures}`;
-    return `${accepted === true ? 'Accepted, but' : 'No.'} ${accepted === true ? are.replace('The', 'the') : are} too slow. ${last}`;
-  }
-  if (missing.length > 0)
-    return `Cannot tell. ${AND.format(missing)} ${missing.length === 1 ? 'was' : 'were'} not measured.`;
-  const open = measured.filter((one) => one.verdict === 'inconclusive').map(({ host }) => host);
-  return `Cannot tell whether the ${open.length === 1 ? 'disk' : 'disks'} of ${AND.format(open)} ${open.length === 1 ? 'is' : 'are'} fast enough.`;
+  const [worst, ...others] = measured.filter((one) => one.verdict === verdict).reverse();
+  if (verdict === 'pass' && others.length > 0)
+    return probeSentence({ ...worst!.probe, path: `Each of the ${hosts.length} disks` });
+  const sentence = probeSentence({
+    ...(worst ?? measured.at(-1)!).probe,
+    path: `The disk of ${(worst ?? measured.at(-1)!).host}`,
+  });
+  const also =
+    others.length > 0 &&
+    `${verdict === 'fail' ? 'Also failed' : 'Also inconclusive'}: ${AND.format(others.map(({ host }) => host))}`;
+  return joined([sentence, also, accepted && 'This is accepted by --accept'], '. ');
 }
 
 function hasProbe(host: FleetHost): host is FleetHost & { readonly probe: Probe } {
@@ -202,10 +188,11 @@ function unmeasuredReasons(hosts: readonly FleetHost[]): ProbeReason[] {
 
 function doubts(hosts: readonly FleetHost[]): ProbeReason[] {
   return hosts.flatMap(({ host, probe, warning }): ProbeReason[] => {
-    const toDecide = probe && howToDecide(probe);
     return [
       ...(warning === undefined ? [] : [{ verdict: 'warning' as const, text: `${host}: ${warning}.` }]),
-      ...(toDecide === undefined ? [] : [{ verdict: 'inconclusive' as const, text: `${host}: ${toDecide}` }]),
+      ...(probe === undefined || probe.verdict === 'pass'
+        ? []
+        : [{ verdict: probe.verdict, text: joined([`${host}: ${decidingText(probe)}.`, probeNext(probe)], ' ') }]),
     ];
   });
 }

@@ -80,3 +80,6 @@ export function machineFacts(machine: Environment | undefined): Fact[] {
     ['Node', node],
   ];
 }
+
+export const AND = new Intl.ListFormat('en-GB');
+export const OR = new Intl.ListFormat('en-GB', { type: 'disjunction' });

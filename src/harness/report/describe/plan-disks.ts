@@ -13,12 +13,11 @@ import {
   section,
   table,
 } from '../blocks.ts';
-import { joined } from './parts.ts';
+import { joined, OR } from './parts.ts';
 
 const LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
 /** More disks are folded away. */
 const MOST_DISKS = 5;
-export const OR = new Intl.ListFormat('en-GB', { type: 'disjunction' });
 
 export function chosenIn(plan: Plan): Offer | undefined {
   const { disks, order } = plan.target ?? plan;

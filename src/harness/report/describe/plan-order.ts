@@ -3,8 +3,8 @@ import { PROVIDERS } from '../../../common/disk-models/index.ts';
 import { DRIVE_YEARS, planSettingsText, type Plan } from '../../capacity/index.ts';
 import { countOf, formatBytes, formatCount, formatMs, formatNumber, formatRate } from '../../results/run/index.ts';
 import { type Blocks, detail, type Fact, facts, note, paragraph, paste, section, table } from '../blocks.ts';
-import { ifKnown, joined } from './parts.ts';
-import { OR, speedText } from './plan-disks.ts';
+import { ifKnown, joined, OR } from './parts.ts';
+import { speedText } from './plan-disks.ts';
 
 const mibText = (mibPerS: number): string => `${formatCount(mibPerS)} MiB/s`;
 

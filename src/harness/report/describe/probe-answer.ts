@@ -135,7 +135,7 @@ function p99Answer(probe: Probe): string {
 }
 
 /** What turns an inconclusive verdict into pass or fail. */
-export function howToDecide(probe: Probe): string | undefined {
+function howToDecide(probe: Probe): string | undefined {
   const { verdict, secondsToDecide } = probe;
   if (verdict !== 'inconclusive') return undefined;
   if (probe.decidedBy !== undefined && obstacleOf(probe) === undefined) {

@@ -91,6 +91,12 @@ export function probeRows(probe: Probe): CheckRow[] {
   ]);
 }
 
+/** For one line among those of other volumes. */
+export function decidingText(probe: Probe): string {
+  const [{ name, value, limit }] = probeRows(probe) as [CheckRow];
+  return obstacleOf(probe) ?? `${name} ${value}, ${limit}`;
+}
+
 function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -1,6 +1,6 @@
 /** Several disks, the best first. Of several probes of one disk, the newest is shown and the others are its history. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { obstacleOf, probeTimeouts } from '../../judge/index.ts';
+import { probeTimeouts } from '../../judge/index.ts';
 import { longestProbedMs } from '../../judge/probe-checks.ts';
 import { historyKey, judgedLatency } from '../../probe/index.ts';
 import { formatBytes, formatCount, formatMs, type Probe, worstVerdict } from '../../results/run/index.ts';
@@ -8,7 +8,6 @@ import {
   answer,
   type AnswerBlock,
   type Blocks,
-  type CheckRow,
   type DataTable,
   folded,
   inShort,
@@ -20,7 +19,7 @@ import type { ReportOptions, ResultOf } from '../result.ts';
 import { settingsSection } from './advice.ts';
 import { byPercentile, ifKnown, joined, orDash } from './parts.ts';
 import { probeHeadline } from './probe-answer.ts';
-import { probeNext, probeRows, testedText } from './probe-summary.ts';
+import { decidingText, probeNext, testedText } from './probe-summary.ts';
 import { describeProbe, historySection } from './probe.ts';
 
 export function describeProbes({ probes, history }: ResultOf<'probes'>, options: ReportOptions): Blocks {
@@ -63,10 +62,12 @@ function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text'
   const passed = disks.filter(({ verdict }) => verdict === 'pass').length;
   const isChoice = passed > 0 && best.recipe !== 'fio';
   const count = `${passed} of ${disks.length} ${passed === 1 ? 'passes' : 'pass'}`;
-  const checks = disks.map((probe) => {
-    const [{ name, value, limit }] = probeRows(probe) as [CheckRow];
-    return { mark: probe.verdict, name: nameOf(probe, disks), value, limit: obstacleOf(probe) ?? `${name}, ${limit}` };
-  });
+  const checks = disks.map((probe) => ({
+    mark: probe.verdict,
+    name: nameOf(probe, disks),
+    value: '',
+    limit: decidingText(probe),
+  }));
   return {
     // A cross above a good choice would say that there is none.
     verdict: isChoice && passed < disks.length ? undefined : worstVerdict(disks.map(({ verdict }) => verdict)),

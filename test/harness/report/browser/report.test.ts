@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { chromium } from 'playwright-core';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { plan, readResult } from '../../../../src/harness/index.ts';
 import type { RunEvent } from '../../../../src/harness/results/run/index.ts';
 import { render } from '../../../../src/harness/report/index.ts';
 import { probesOf, runsOf } from '../../../support/reports.ts';
@@ -71,6 +72,12 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
       await render({ schemaVersion: 1, kind: 'assessment', verdict: 'pass', runs }, 'html', { links }),
     );
     pages.set('assessment', pathToFileURL(assessment).href);
+    const gate = await readResult(join(import.meta.dirname, '../../../golden/released/087bb78/gate.json'));
+    for (const result of [gate, await plan({ nodes: 300, provider: 'aws' })]) {
+      const path = join(folder, `${result.kind}.html`);
+      writeFileSync(path, await render(result, 'html'));
+      pages.set(result.kind, pathToFileURL(path).href);
+    }
     const slow = buildProbe({ medianMs: 30, changes: { path: `/mnt/${long}`, verdict: 'fail', band: 'degraded' } });
     const kept = Array.from({ length: 12 }, (_, i) =>
       buildProbe({ medianMs: i < 7 ? 1 : 5, changes: { startedAt: new Date(Date.UTC(2026, 2, i + 1)).toISOString() } }),
@@ -168,7 +175,6 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
         expect.stringMatching(
           /^The target handled the load of kubectl-apply-storm: 99% of requests took under .* ms\.$/,
         ),
-        'What to do',
         'Why',
         'Settings of etcd',
         'Evidence',
@@ -212,11 +218,29 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     });
   });
 
+  it.each([390, 1280])('an assessment has its timeouts and its quota on the first screen at %d px', async (width) => {
+    await withPage('assessment', { width, folded: true }, async (page) => {
+      expect(await page.locator('.tiles .label').allInnerTexts()).toEqual(['Heartbeat', 'Election timeout', 'Quota']);
+      const { y, height } = (await page.locator('.tiles').boundingBox())!;
+      expect(y + height).toBeLessThan(HEIGHT);
+    });
+  });
+
+  it.each([
+    ['probe-volumes', 'Fsync p99'],
+    ['plan', 'Monthly cost, 3 volumes'],
+    ['gate', 'Change'],
+  ])('%s: the column "%s", which decides, is visible at 390 px', async (name, column) => {
+    await withPage(name, { width: 390 }, async (page) => {
+      const [edge] = await page.evaluate(columnEdges, [column]);
+      expect(edge).toBeLessThanOrEqual(390);
+      expect(await page.evaluate(contentWidth)).toBeLessThanOrEqual(390);
+    });
+  });
+
   it('an assessment answers the question first, and has at most four screens', async () => {
     await withPage('assessment', { width: 1440, folded: true }, async (page) => {
-      expect(await page.locator('h1').innerText()).toMatch(
-        /^Yes\. 99% of synced writes take under [\d.]+ ms; etcd allows 10 ms\.$/,
-      );
+      expect(await page.locator('h1').innerText()).toMatch(/ is good for etcd$/);
       expect((await page.locator('html').boundingBox())!.height).toBeLessThan(4 * 900);
       expect(await page.locator('figure:visible').count()).toBe(1);
     });

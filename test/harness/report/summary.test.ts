@@ -1,0 +1,81 @@
+/** What a terminal shows by default: the answer, a row for each check, and the next step, on one screen. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import type { GateDocument } from '../../../src/harness/judge/gate/document.ts';
+import { render, type Result } from '../../../src/harness/report/index.ts';
+import { assessmentOf, probesOf } from '../../../src/harness/store/bundles.ts';
+import { runCli } from '../../support/cli.ts';
+import { buildProbe, buildRun } from '../../support/run-builder.ts';
+
+const GATE = JSON.parse(
+  readFileSync(join(import.meta.dirname, '../../golden/released/087bb78/gate.json'), 'utf8'),
+) as GateDocument;
+const summaryOf = (result: Result): Promise<string> => render(result, 'text', { summary: true, width: 200 });
+
+function expectOneScreen(text: string): void {
+  const lines = text.trimEnd().split('\n');
+  expect(lines.length, text).toBeLessThanOrEqual(30);
+  // A path or a command stays whole, so that it can be copied.
+  expect(lines.filter((line) => line.length > 80 && !/^etcdmark |\S{60}/.test(line))).toEqual([]);
+}
+
+const slow = buildProbe({ medianMs: 30, changes: { path: '/mnt/a', verdict: 'fail', band: 'degraded' } });
+const fast = buildProbe({ changes: { path: '/mnt/b' } });
+
+it('says which volume to use, without a cross', async () => {
+  expect(await summaryOf(probesOf([slow, fast]))).toMatch(
+    /^Use \/mnt\/b: 1 of 2 passes\n\n {2}✓ \/mnt\/b .*\n {2}✗ \/mnt\/a /,
+  );
+  expect(await summaryOf(probesOf([slow, { ...slow, path: '/mnt/c' }]))).toMatch(/^✗ 0 of 2 pass/);
+});
+
+it('keeps the line of a probe for scripts', async () => {
+  expect(await render(slow, 'text', { brief: true })).toMatch(/^FAIL {2}\/mnt\/a: No\. [^\n]*\n$/);
+  expect(await summaryOf(slow)).toMatch(
+    /^✗ \/mnt\/a is too slow for etcd\n\n {2}✗ WAL fsync p99 +[\d.]+ ms +limit 10 ms\n/,
+  );
+});
+
+it.each([1, 40])('fits an assessment with syncs of %i ms, with its settings', async (fsyncMedianMs) => {
+  const runs = ['a', 'b', 'c'].map((name) => buildRun({ durationS: 2, name, fsyncMedianMs }));
+  const text = await summaryOf(assessmentOf(runs));
+  expectOneScreen(text);
+  expect(text).toMatch(/Heartbeat +\d[^]*Election timeout +\d/);
+});
+
+it('puts the failure of a gate first, with figures that agree with its change', async () => {
+  const [template] = GATE.results;
+  const passing = Array.from({ length: 30 }, (_, i) => ({ ...template!, metric: `m${i}`, verdict: 'pass' as const }));
+  const failing = {
+    ...template!,
+    metric: 'writeP50Ms',
+    verdict: 'fail',
+    action: 'fail',
+    baseline: 40,
+    candidate: 39,
+    ratio: 1.2,
+  } as const;
+  const notes = Array.from({ length: 30 }, (_, i) => `Not covered: ${i}.`);
+  const text = await summaryOf({ ...GATE, verdict: 'fail', results: [...passing, failing], notes });
+  expectOneScreen(text);
+  expect(text.split('\n').find((line) => /^ {2}[✓✗]/.test(line))).toMatch(
+    /✗ Response time of a write, p50 +\+20% .*40.ms.→.48.ms/,
+  );
+  expect(text).toMatch(/✓ 28 more metrics[^]*\d+ more: add --details/);
+});
+
+it.each([
+  '--nodes=300 --database-size=4GB --peer-rtt-ms=40 --provider=azure --growth=20%',
+  '--profile=ci-200-jobs --nodes=300 --provider=metal',
+])('fits the plan for %s', async (flags) => {
+  expectOneScreen((await runCli(['plan', ...flags.split(' ')])).stdout);
+});
+
+it('fits the diagnosis of each log and each file of metrics', async () => {
+  const cases = join(import.meta.dirname, '../diagnose/cases');
+  for (const name of readdirSync(cases).filter((one) => /^(log|metrics)-/.test(one))) {
+    const { stdout } = await runCli(['diagnose', '--offline', `--${name.split('-')[0]}`, join(cases, name)]);
+    expectOneScreen(stdout);
+  }
+});
