@@ -19,6 +19,7 @@ export type Peer =
   | 'openssl'
   | 'prometheus'
   | 'promtool'
+  | 'victoria-metrics'
   | 'podman'
   | 'runc'
   | 'h2spec'

@@ -37,6 +37,10 @@ export const INPUT_LIMITS = {
   storedResult: { what: 'a stored result', most: 512 * MIB, unit: 'bytes' },
   /** A few hundred answers of etcd, or one of an apiserver with some thousand custom resources. */
   metrics: { what: 'the used series in saved metrics, or in those of an apiserver', most: 200_000, unit: 'lines' },
+  /** Without etcd_server_id, each scrape counts as a member. */
+  members: { what: 'the members in saved metrics', most: 1_000, unit: 'members' },
+  kinds: { what: 'the kinds with objects or writes in the metrics of an apiserver', most: 5_000, unit: 'kinds' },
+  fioJobs: { what: 'the jobs in one output of fio', most: 1_000, unit: 'jobs' },
   backup: { what: 'a compressed backup, when unpacked', most: 32 * GIB, unit: 'bytes' },
   textFile: { what: 'any other text file', most: 32 * MIB, unit: 'bytes' },
 } as const satisfies Record<string, InputLimit>;

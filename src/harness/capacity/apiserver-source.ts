@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
-import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { encodingOf } from '../../common/platform/user-file.ts';
 import { getRequest } from '../cluster/http.ts';
-import { type Metrics, parseMetrics } from '../cluster/metrics/text.ts';
+import { cutText, StrictReader, type UsedSeries } from '../cluster/metrics/strict-reader.ts';
+import { type Metrics, metricsOf, type NamedSample } from '../cluster/metrics/text.ts';
 import { type Apiserver, metricsByKubectl, serverIn } from './kubeconfig.ts';
 
 const TIMEOUT_MS = 120_000;
@@ -21,84 +21,96 @@ export interface ApiserverAccess {
 
 interface Scraped {
   readonly metrics: Metrics;
+  readonly warnings: readonly string[];
+  readonly isKubeconfig: boolean;
   readonly isSaved?: boolean;
   readonly context?: string;
 }
 
-/** Keeps only the metrics with these names. */
+/** Keeps only the used series. */
 export async function scrapeApiserver(
   target: string,
-  names: readonly string[],
+  used: UsedSeries,
   { context, signal }: ApiserverAccess,
 ): Promise<Scraped> {
-  const wanted = new RegExp(`^\\s*(${names.join('|')})[{\\s]|(^|")contexts"?\\s*:`);
   const read = async (
     bytes: AsyncIterable<Uint8Array>,
     from: string,
-    Fault: new (text: string) => Error = OperationError,
-  ): Promise<string> => {
+    Fault: typeof UsageError | typeof OperationError,
+    deadline?: AbortSignal,
+  ): Promise<Scraped> => {
+    const reader = new StrictReader(used, (why) => new Fault(`--apiserver: ${from} ${why}`));
+    const samples: NamedSample[] = [];
+    let isKubeconfig = false;
     try {
-      return await linesWith(wanted, bytes, signal);
+      for await (const lines of linesIn(bytes)) {
+        signal?.throwIfAborted();
+        for (const line of lines) {
+          isKubeconfig ||= /(^|")contexts"?\s*:/.test(line);
+          const sample = reader.read(line);
+          if (sample !== undefined) samples.push(sample);
+        }
+      }
     } catch (error) {
       signal?.throwIfAborted();
-      throw new Fault(`--apiserver: cannot read ${from}: ${errorMessage(error)}`);
+      if (error instanceof Fault) throw error;
+      const why = deadline?.aborted ? `no complete answer within ${TIMEOUT_MS / 1_000} s` : errorMessage(error);
+      throw new Fault(`--apiserver: cannot read ${from}: ${why}`);
     }
+    const warnings = reader.openLine === undefined ? [] : [cutText(from, reader.openLine)];
+    return { metrics: metricsOf(samples), warnings, isKubeconfig };
   };
-  const get = (server: Apiserver): Promise<string> => {
+  const get = (server: Apiserver): Promise<Scraped> => {
     const url = server.url.replace(/\/*(\/metrics\/?)?$/, '/metrics');
-    return read(bodyOf({ ...server, url }, signal), url.replace(/\/\/[^/]*@/, '//'));
+    const deadline = AbortSignal.timeout(TIMEOUT_MS);
+    const bytes = bodyOf({ ...server, url }, AbortSignal.any(signal === undefined ? [deadline] : [deadline, signal]));
+    return read(bytes, url.replace(/\/\/[^/]*@/, '//'), OperationError, deadline);
   };
   const saved = /^https?:\/\//.test(target) ? undefined : await read(createReadStream(target), target, UsageError);
-  if (saved !== undefined && /(^|")contexts"?\s*:/m.test(saved)) {
+  if (saved?.isKubeconfig === true) {
     const access =
       (await metricsByKubectl(target, context, { signal, timeoutMs: TIMEOUT_MS })) ?? serverIn(target, context);
-    const text = await ('bytes' in access ? read(access.bytes, `the metrics of ${access.context}`) : get(access));
-    return { metrics: parseMetrics(text), context: access.context };
+    const scraped = await ('bytes' in access
+      ? read(access.bytes, `the answer of ${access.context}`, OperationError, AbortSignal.timeout(TIMEOUT_MS))
+      : get(access));
+    return { ...scraped, context: access.context };
   }
-  if (saved === '') {
+  if (saved?.metrics.size === 0) {
     throw new UsageError(
       `--apiserver ${target} is not a kubeconfig, and not the metrics of a kube-apiserver: save them uncompressed, with kubectl get --raw /metrics`,
     );
   }
   if (context !== undefined) throw new UsageError('--context needs --apiserver KUBECONFIG');
-  return { metrics: parseMetrics(saved ?? (await get({ url: target }))), isSaved: saved !== undefined };
+  return saved === undefined ? get({ url: target }) : { ...saved, isSaved: true };
 }
 
-async function* bodyOf({ url, tls, headers }: Apiserver, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array> {
-  const request = getRequest(url, TIMEOUT_MS, tls, { headers }).end();
+async function* bodyOf({ url, tls, headers }: Apiserver, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  const request = getRequest(url, TIMEOUT_MS, tls, { headers, signal }).end();
   // A later error also ends the response, which reports it.
   request.on('error', () => undefined);
   try {
-    const [response] = (await once(request, 'response', { signal })) as [IncomingMessage];
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
     const { statusCode = 0 } = response;
     const advice = [401, 403].includes(statusCode) ? ': use a kubeconfig whose account may read /metrics' : '';
     if (statusCode !== 200) throw new Error(`it answered ${statusCode}${advice}`);
     yield* response;
+    // An answer without a length just ends when the request is aborted.
+    signal.throwIfAborted();
   } finally {
     request.destroy();
   }
 }
 
-async function linesWith(
-  wanted: RegExp,
-  bytes: AsyncIterable<Uint8Array>,
-  signal: AbortSignal | undefined,
-): Promise<string> {
-  // As bytes, because a part of a string keeps the whole string alive.
-  const kept: Buffer[] = [];
-  const keep = (line: string): void => {
-    if (wanted.test(line)) kept.push(Buffer.from(`${line.trim()}\n`));
-  };
+/** Yields some lines at a time. The last one is what follows the last line break. */
+async function* linesIn(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<string[]> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let rest = '';
   for await (const part of bytes) {
-    signal?.throwIfAborted();
     decoder ??= new TextDecoder(encodingOf(part));
-    const lines = (rest + decoder.decode(part, { stream: true })).split(/[\r\n]/);
-    rest = lines.pop()!.slice(0, MOST_LINE_CHARACTERS);
-    lines.forEach(keep);
-    assertWithin(INPUT_LIMITS.metrics, kept.length, 'it');
+    const lines = decoder.decode(part, { stream: true }).split(/[\r\n]/);
+    lines[0] = rest.length > MOST_LINE_CHARACTERS ? rest : rest + lines[0]!;
+    rest = lines.pop()!;
+    yield lines;
   }
-  keep(rest);
-  return Buffer.concat(kept).toString();
+  yield [rest];
 }

@@ -1,8 +1,9 @@
 /** Reads the objects of a cluster from the metrics of its kube-apiserver: counts, sizes and rates, but no object. */
 import { OperationError } from '../../common/base/errors.ts';
+import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { type Metrics, sumOf } from '../cluster/metrics/text.ts';
 import { formatSeconds, formatShare } from '../results/run/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { largest, sum } from '../results/stats/index.ts';
 import { type ApiserverAccess, scrapeApiserver } from './apiserver-source.ts';
 import { RENEW_LEASE_S } from './cluster.ts';
 import type { Observed, ObservedKind } from './observed.ts';
@@ -19,11 +20,17 @@ const NAMES = {
     'etcd_db_total_size_in_bytes',
   ],
 } as const;
+const NEEDED_LABELS = Object.fromEntries([
+  ...[...NAMES.objects, ...NAMES.objectBytes].map((name) => [name, 'resource'] as const),
+  ...NAMES.requests.map((name) => [name, 'operation'] as const),
+]);
 const STARTED = 'process_start_time_seconds';
 /** Go collects garbage at least every two minutes, so this tells when a file was saved. */
 const LAST_GC = 'go_memstats_last_gc_time_seconds';
 /** Source: assumed; one of two apiservers sees about half of the writes. */
 const LEAST_SEEN_SHARE = 0.7;
+/** In a warning. */
+const MOST_NAMED_KINDS = 20;
 
 function samplesOf(metrics: Metrics, what: keyof typeof NAMES): NonNullable<ReturnType<Metrics['get']>> {
   return NAMES[what].map((name) => metrics.get(name)).find((samples) => samples !== undefined) ?? [];
@@ -32,36 +39,50 @@ function samplesOf(metrics: Metrics, what: keyof typeof NAMES): NonNullable<Retu
 /** `target` is the URL of a kube-apiserver, or the path of a kubeconfig or of saved metrics. */
 export async function observeApiserver(target: string, nowMs: number, access: ApiserverAccess): Promise<Observed> {
   const names = [...Object.values(NAMES).flat(), STARTED, LAST_GC];
-  const { metrics, isSaved, context } = await scrapeApiserver(target, names, access);
+  const { metrics, isSaved, context, warnings } = await scrapeApiserver(
+    target,
+    { names, neededLabels: NEEDED_LABELS },
+    access,
+  );
   const savedS = sumOf(metrics, LAST_GC);
   const observed = observedInMetrics(metrics, isSaved ? savedS && 1000 * savedS : nowMs);
-  return context === undefined ? observed : { ...observed, source: `${observed.source} (context ${context})` };
+  assertWithin(INPUT_LIMITS.kinds, observed.kinds.length, '--apiserver');
+  return {
+    ...observed,
+    source: context === undefined ? observed.source : `${observed.source} (context ${context})`,
+    warnings: [...warnings, ...(observed.warnings ?? [])],
+  };
 }
 
 /** How many requests kube-apiserver has sent to etcd, by kind and operation (`get`, `list`, `create`). */
 export async function apiserverRequests(target: string): Promise<Requests> {
-  const { metrics, isSaved } = await scrapeApiserver(target, [...NAMES.requests, ...NAMES.objects], {});
+  const used = { names: [...NAMES.requests, ...NAMES.objects], neededLabels: NEEDED_LABELS };
+  const { metrics, isSaved } = await scrapeApiserver(target, used, {});
   if (isSaved)
     throw new OperationError('--apiserver: saved metrics do not show the present reads: use a URL or a kubeconfig');
   return requestsIn(metrics, byKind(metrics, 'objects'));
 }
 
+/** Those that plans and profiles use. */
+const OPERATIONS = ['get', 'list', 'listWithCount', 'count', 'create', 'update', 'delete'];
+
 type Requests = ReadonlyMap<string, ReadonlyMap<string, number>>;
 
 function requestsIn(metrics: Metrics, counts: ReadonlyMap<string, number>): Requests {
   const kinds = new Map<string, Map<string, number>>();
+  const add = (name: string, operation: string, value: number): void => {
+    const known = kinds.get(name) ?? new Map<string, number>();
+    kinds.set(name, known.set(operation, (known.get(operation) ?? 0) + value));
+  };
+  for (const { labels, value } of samplesOf(metrics, 'requests')) add(kindIn(labels), labels['operation'] ?? '', value);
+  // Up to 1.25, all custom resources have one type. Their requests are shared out by their numbers.
+  const shared = kinds.get('unstructureds');
   const custom = [...counts].filter(([name, count]) => name.includes('.') && count > 0);
+  if (shared === undefined || custom.length === 0) return kinds;
+  kinds.delete('unstructureds');
   const allCustom = sum(custom, ([, count]) => count);
-  for (const { labels, value } of samplesOf(metrics, 'requests')) {
-    const [kind, operation = ''] = [kindIn(labels), labels['operation']];
-    // Up to 1.25, all custom resources have one type. Their requests are shared out by their numbers.
-    const isShared = kind === 'unstructureds' && allCustom > 0;
-    for (const [name, share] of isShared
-      ? custom.map(([one, count]) => [one, count / allCustom] as const)
-      : [[kind, 1] as const]) {
-      const known = kinds.get(name) ?? new Map<string, number>();
-      kinds.set(name, known.set(operation, (known.get(operation) ?? 0) + share * value));
-    }
+  for (const operation of OPERATIONS.filter((one) => shared.has(one))) {
+    for (const [name, count] of custom) add(name, operation, (count / allCustom) * shared.get(operation)!);
   }
   return kinds;
 }
@@ -123,7 +144,12 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
     };
   });
   return {
-    present: { fileBytes: Math.max(0, ...samplesOf(metrics, 'fileBytes').map(({ value }) => value)) },
+    present: {
+      fileBytes: largest(
+        samplesOf(metrics, 'fileBytes').map(({ value }) => value),
+        0,
+      ),
+    },
     // Right after a start, the rates are those of the start.
     source: `metrics of kube-apiserver${knownS === undefined ? '' : `, which started ${formatSeconds(knownS)} ago`}`,
     sizeSpread: 1.15,
@@ -134,7 +160,8 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
       renewalsPerS > 0 &&
         renewedS < LEAST_SEEN_SHARE * upS &&
         `This apiserver saw only ${formatShare(renewedS / upS)} of the heartbeats of the nodes. If there are several, the rates are too low: add --prometheus, or use --endpoints.`,
-      uncounted.length > 0 && `kube-apiserver could not count its ${uncounted.join(', ')}.`,
+      uncounted.length > 0 &&
+        `kube-apiserver could not count its ${uncounted.slice(0, MOST_NAMED_KINDS).join(', ')}${uncounted.length > MOST_NAMED_KINDS ? ' and more' : ''}.`,
     ].filter((text) => text !== false),
   };
 }

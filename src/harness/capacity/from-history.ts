@@ -5,7 +5,7 @@ import type { ValueName } from '../cluster/metrics/names.ts';
 import { changeBetween, type Reading } from '../cluster/metrics/readings.ts';
 import type { PresentDatabase } from '../judge/index.ts';
 import { formatSeconds } from '../results/run/index.ts';
-import { sum } from '../results/stats/index.ts';
+import { largest, sum } from '../results/stats/index.ts';
 import type { Observed } from './observed.ts';
 
 const DAY_MS = 86_400_000;
@@ -51,7 +51,7 @@ export function trendOf({ members, stepS, warnings }: History): Trend {
     present: { fileBytes, quotaBytes: now('quotaBytes') },
     members: latest.length,
     writesPerS: total('writes') / total('seconds'),
-    peakWritesPerS: Math.max(...steps.map(({ writes, seconds }) => writes / seconds)),
+    peakWritesPerS: largest(steps.map(({ writes, seconds }) => writes / seconds)),
     growthPerMonth,
     keys: now('keys'),
     bytesPerWrite: total('bytes') / Math.max(1, total('writes')) || undefined,

@@ -2,24 +2,27 @@
 import { basename } from 'node:path';
 import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
-import { INPUT_LIMITS, limitText } from '../../common/base/input-limits.ts';
+import { excerptOf } from '../../common/base/excerpt.ts';
+import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, SERVER_ID, type HistogramName } from '../cluster/metrics/names.ts';
 import { readingOf, type Reading } from '../cluster/metrics/readings.ts';
-import { parseMetrics, sumOf } from '../cluster/metrics/text.ts';
+import { cutText, damagedText, StrictReader } from '../cluster/metrics/strict-reader.ts';
+import type { NamedSample } from '../cluster/metrics/text.ts';
 import type { Buckets } from '../results/run/buckets.ts';
 import type { MemberSample, Timeline } from '../judge/diagnosis/timeline.ts';
 import type { MemberInfo } from '../judge/diagnosis/schema.ts';
 import { countOf } from '../results/run/index.ts';
 import { sampleBetween } from './changes.ts';
-import { excerptOf } from './excerpt.ts';
 import { filesAt, linesOf } from './lines.ts';
 
 /** Go collects garbage at least every two minutes, so this tells about when the metrics were saved. */
 const SAVED_AT = 'go_memstats_last_gc_time_seconds';
-const NAMES = [...Object.values({ ...COUNTERS, ...GAUGES, ...HISTOGRAMS }), SERVER_ID, SAVED_AT];
-/** Also after the quote mark of a mail, or the file name that grep prints. */
-const USED_LINE = new RegExp(`^(?:[>\\s\`]*|[^\\s#]+:)((?:${NAMES.join('|')})(?:_bucket|_sum|_count)?\\b.*?)\`*$`);
-const SERIES = /^(\w+(?:\{(?:\w+="(?:[^"\\]|\\.)*",? ?)*\})?)\s+(-?\d+(?:\.\d+)?(?:e[+-]?\d\d?)?)(?: \d{13})?$/i;
+const NAMES = [
+  ...Object.values({ ...COUNTERS, ...GAUGES }),
+  ...Object.values(HISTOGRAMS).flatMap((name) => [`${name}_bucket`, `${name}_sum`, `${name}_count`]),
+  SERVER_ID,
+  SAVED_AT,
+];
 
 interface Saved {
   readonly name: string;
@@ -35,12 +38,15 @@ export async function readSavedMetrics(
 ): Promise<Timeline> {
   const files = paths.flatMap((path) => filesAt(path, '--metrics'));
   const saved: Saved[] = [];
+  const cuts: string[] = [];
+  const uses = new Map<string, number>();
+  for (const file of files) uses.set(basename(file), (uses.get(basename(file)) ?? 0) + 1);
   for (const file of files) {
-    const isClear = files.filter((other) => basename(other) === basename(file)).length === 1;
-    const name = file === '-' ? 'the member' : isClear ? basename(file) : file;
-    const answers = await answersIn(file, signal);
-    for (const [i, text] of answers.entries())
-      saved.push(savedOf(text, answers.length > 1 ? `${name} (${i + 1})` : name, file));
+    const name = file === '-' ? 'the member' : uses.get(basename(file)) === 1 ? basename(file) : file;
+    const { answers, openLine } = await answersIn(file, signal);
+    if (openLine !== undefined) cuts.push(cutText(file === '-' ? 'the input' : file, openLine));
+    for (const [i, answer] of answers.entries())
+      saved.push(savedOf(answer, answers.length > 1 ? `${name} (${i + 1})` : name, file));
   }
   const syncsOf = ({ reading }: Saved): number => reading.walFsync?.count ?? 0;
   saved.sort((a, b) => a.reading.atMs - b.reading.atMs || syncsOf(a) - syncsOf(b));
@@ -49,6 +55,7 @@ export async function readSavedMetrics(
   const samples = saved.map(({ name, id, reading }): MemberSample => {
     let member = members.find((one) => (id === undefined ? one.name === name : one.id === id));
     if (member === undefined) members.push((member = { name, endpoint: '', ...definedOf({ id }) }));
+    assertWithin(INPUT_LIMITS.members, members.length, '--metrics');
     const before = last.get(member);
     last.set(member, reading);
     const start: Reading = { member: name, atMs: (reading.values.startedAtS ?? Infinity) * 1_000, values: {} };
@@ -64,7 +71,7 @@ export async function readSavedMetrics(
     };
   });
   members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  const sources = [`${countOf(files.length, 'file')} of metrics, counted since etcd started`];
+  const sources = [`${countOf(files.length, 'file')} of metrics, counted since etcd started`, ...cuts];
   return {
     startedAt: new Date(nowMs).toISOString(),
     durationS: 0,
@@ -77,52 +84,49 @@ export async function readSavedMetrics(
 }
 
 /** A file holds several answers if a series comes again, or if its series have the label `instance`. */
-async function answersIn(file: string, signal: AbortSignal): Promise<string[]> {
-  const answers = new Map<string, string[]>();
+async function answersIn(
+  file: string,
+  signal: AbortSignal,
+): Promise<{ answers: NamedSample[][]; openLine: string | undefined }> {
+  const reader = new StrictReader({ names: NAMES }, (why) => new UsageError(`--metrics ${file} ${why}`));
+  const answers = new Map<string, NamedSample[]>();
   const seen = new Map<string, number>();
   let first: string | undefined;
-  let count = 0;
   for await (const lines of linesOf(file, '--metrics', signal)) {
-    for (const raw of lines) {
-      const line = raw.slice(0, 2_000).replace(/[“”]/g, '"').replace(/\s+/g, ' ').trim();
-      first ??= line || undefined;
-      const used = USED_LINE.exec(line)?.[1];
-      if (used === undefined) continue;
-      const [, series, value] = SERIES.exec(used) ?? [];
-      if (series === undefined) throw damaged(file, `this line is not a name and a number: ${excerptOf(line)}`);
-      if (++count > INPUT_LIMITS.metrics.most)
-        throw new UsageError(
-          `--metrics ${file} is too long, with over ${limitText(INPUT_LIMITS.metrics)}: give the first and the last answer of each member`,
-        );
-      seen.set(series, (seen.get(series) ?? 0) + 1);
-      const instance = instanceIn(series) ?? '';
+    for (const line of lines) {
+      first ??= line.trim() || undefined;
+      const sample = reader.read(line);
+      if (sample === undefined) continue;
+      const {
+        series,
+        labels: { instance = '' },
+      } = sample;
       // A series that only a later answer has belongs to that one.
-      const round = Math.max(seen.get(series)!, seen.get(instance) ?? 1);
-      seen.set(series, round).set(instance, round);
+      const round = Math.max((seen.get(series) ?? 0) + 1, seen.get(`@${instance}`) ?? 1);
+      seen.set(series, round).set(`@${instance}`, round);
       const key = `${instance} ${round}`;
       if (!answers.has(key)) answers.set(key, []);
-      answers.get(key)!.push(`${series} ${value}`);
+      answers.get(key)!.push(sample);
     }
   }
   signal.throwIfAborted();
-  const ofEtcd = [...answers.values()].map((lines) => lines.join('\n')).filter((text) => /^etcd_/m.test(text));
-  if (ofEtcd.length > 0) return ofEtcd;
+  const ofEtcd = [...answers.values()].filter((samples) => samples.some(({ name }) => name.startsWith('etcd_')));
+  // The buckets show whether a count is whole.
+  const openLine = /^\w+_count\b/.test(reader.openLine ?? '') ? undefined : reader.openLine;
+  if (ofEtcd.length > 0) return { answers: ofEtcd, openLine };
   const shown = first === undefined ? 'It is empty' : `Its first line is: ${excerptOf(first)}`;
   throw new UsageError(`--metrics ${file} has no metrics of etcd: save the answer of a member's /metrics. ${shown}`);
 }
 
-function instanceIn(text: string): string | undefined {
-  return /\binstance="([^"]+)"/.exec(text)?.[1];
-}
-
-function savedOf(text: string, name: string, file: string): Saved {
-  const metrics = parseMetrics(text);
-  const reading = readingOf(name, (sumOf(metrics, SAVED_AT) ?? 0) * 1_000, text);
+function savedOf(samples: readonly NamedSample[], name: string, file: string): Saved {
+  const find = (metric: string): NamedSample | undefined => samples.find((one) => one.name === metric);
+  const text = samples.map(({ series, value }) => `${series} ${value}`).join('\n');
+  const reading = readingOf(name, (find(SAVED_AT)?.value ?? 0) * 1_000, text);
   for (const [key, metric] of Object.entries(HISTOGRAMS) as [HistogramName, string][]) {
     const buckets = reading[key];
     if (buckets !== undefined) assertComplete(buckets, metric, file);
   }
-  return { name: instanceIn(text) ?? name, id: metrics.get(SERVER_ID)?.[0]?.labels['server_id'], reading };
+  return { name: samples[0]!.labels['instance'] || name, id: find(SERVER_ID)?.labels['server_id'], reading };
 }
 
 /** People leave out the count or the last buckets. Without both, nobody knows how many were slower. */
@@ -136,5 +140,5 @@ function assertComplete({ bounds, count }: Buckets, metric: string, file: string
 }
 
 function damaged(file: string, why: string): UsageError {
-  return new UsageError(`--metrics ${file} is damaged, so save it again: ${why}`);
+  return new UsageError(`--metrics ${file} ${damagedText(why)}`);
 }

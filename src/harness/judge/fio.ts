@@ -1,29 +1,26 @@
 /** Judges results of fio by the rules of a probe. */
 import { formatMs, PROBE_SCHEMA_VERSION } from '../results/run/index.ts';
-import type { Latency, Probe, Verdict, Warning } from '../results/run/index.ts';
-import { quantileRanks } from '../results/stats/index.ts';
-import { judgeMemberDisk } from './disk.ts';
-import { thresholdsFor } from './probe-checks.ts';
+import type { Probe, Verdict, Warning } from '../results/run/index.ts';
+import { latencyOfTimes, leastMedianMs, leastSamples, p99Bounds, percentileMs } from './fio-times.ts';
+import type { Bounds, FioTimes } from './fio-times.ts';
 import { judgeStalls } from './stalls.ts';
-import { bandOf } from './syncs.ts';
+import { bandOf, budgetVerdict } from './syncs.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
-
-export interface FioSyncs extends Readonly<
-  Record<`${'min' | 'max' | 'mean' | 'p50' | 'p90' | 'p99' | 'p999'}Ms`, number>
-> {
-  /** Undefined if only a part of fio's text was kept. */
-  readonly samples: number | undefined;
-  /** In ascending order. `level` is in percent. */
-  readonly percentiles: readonly { readonly level: number; readonly ms: number }[];
-}
 
 export interface FioJob {
   readonly name: string;
   readonly version: string;
   /** An errno, or 0. */
   readonly error: number;
-  readonly durationMs: number | undefined;
-  readonly syncs?: FioSyncs;
+  readonly durationMs?: number | undefined;
+  /** They have a p99. */
+  readonly syncs?: FioTimes | undefined;
+  /** The number of syncs. Undefined if only a part of fio's text was kept. */
+  readonly samples?: number | undefined;
+  readonly writes?: FioTimes | undefined;
+  readonly bytesPerWrite?: number | undefined;
+  /** The output names an option that makes each write wait for the disk. fio's text alone never does. */
+  readonly isUnbuffered?: boolean;
 }
 
 /** Why results can have no verdict, in short, by the code of their warning. */
@@ -31,39 +28,53 @@ export const FIO_OBSTACLES = {
   'fio-failed': 'fio ended with an error',
   'fio-in-memory': 'no disk syncs so fast',
   'fio-no-count': 'the number of samples is unknown',
+  'fio-no-maximum': 'the longest sync is unknown',
   'fio-few-samples': 'there are too few samples',
+  'fio-slow-writes': 'a write and its sync together can be over the limit',
   'fio-near-limit': 'the p99 is too close to the limit',
 } as const;
 
 /** Source: errno(3). */
 const ERRORS: Readonly<Record<number, string>> = { 5: 'I/O error', 13: 'permission denied', 28: 'no space left' };
 
+/** Source: assumed; a write of up to this size reaches the page cache in a fraction of this time. */
+const CACHED_WRITE = { mostBytes: 65_536, mostMs: 0.2 };
+/** The jobs without syncs that a warning names. */
+const MOST_NAMED_JOBS = 10;
+
+type Budget = NonNullable<Probe['budget']>;
+
 /** One probe for each job with syncs. Other jobs are load beside them, so their failure counts for all. */
-export function judgeFioJobs(
-  jobs: readonly FioJob[],
-  file: string,
-  budget: NonNullable<Probe['budget']>,
-  confidence = 0.95,
-): Probe[] {
+export function judgeFioJobs(jobs: readonly FioJob[], file: string, budget: Budget, confidence = 0.95): Probe[] {
   const unjudged = jobs.filter(({ syncs }) => syncs === undefined);
+  const failedBeside = unjudged.find(({ error }) => error !== 0);
   return jobs.flatMap((job, i): Probe[] => {
-    const { syncs, version } = job;
+    const { syncs, writes, version } = job;
     if (syncs === undefined) return [];
-    const { p50Ms, p99Ms, p999Ms, samples = leastSamples(syncs) } = syncs;
-    const { low, high } = p99Interval(syncs, samples, confidence);
-    const stalls = judgeStalls({ max: syncs.maxMs });
-    const walFsyncMs = latencyOf(syncs, samples);
-    // fio times its longest sync, so the buckets are not needed for that.
-    const timings = { walFsyncMs: { ...walFsyncMs, buckets: undefined, interval: { low, high } } };
-    const { verdict } = judgeMemberDisk(timings, { thresholds: thresholdsFor(budget.p99Ms) })[0]!;
-    const failedJob = [job, ...unjudged].find(({ error }) => error !== 0);
-    const obstacle = verdict === 'fail' ? undefined : obstacleOf(syncs, failedJob, verdict, high);
-    const warnings: Warning[] = [{ code: 'from-fio', text: originText(job, unjudged) }];
+    const samples = job.samples ?? leastSamples(syncs);
+    const boundsOf = (times: FioTimes): Bounds => p99Bounds(times, samples, confidence, budget.p99Ms);
+    const [ofSyncs, ofWrites] = [boundsOf(syncs), writes && boundsOf(writes)];
+    // With O_DIRECT or O_SYNC, a write does much of the work that the sync does for etcd. The slower of the two is shown.
+    const showsWrites = writes !== undefined && p99Of(writes) > Math.max(p99Of(syncs), CACHED_WRITE.mostMs);
+    const [shown, { low, high }] = showsWrites ? [writes, ofWrites!] : [syncs, ofSyncs];
+    const interval = {
+      low: Math.max(ofSyncs.low, ofWrites?.low ?? 0),
+      high: ofSyncs.high + (ofWrites?.high ?? (job.isUnbuffered === true ? Infinity : 0)),
+    };
+    const longestMs = Math.max(syncs.maxMs ?? 0, writes?.maxMs ?? 0);
+    const stalls = judgeStalls({ max: longestMs });
+    const verdict = stalls.verdict === 'fail' ? 'fail' : budgetVerdict(interval, budget.p99Ms);
+    const failed = job.error === 0 ? failedBeside : job;
+    const obstacle = verdict === 'fail' ? undefined : obstacleOf(job, syncs, failed, verdict, ofSyncs, budget);
+    const warnings: Warning[] = obstacle === undefined ? [] : [{ ...obstacle, rulesOutVerdict: true }];
+    if (writes !== undefined && (showsWrites || interval.low > Math.max(ofSyncs.low, budget.p99Ms)))
+      warnings.push({ code: 'fio-writes-wait', text: waitText(writes, syncs) });
     if (stalls.isNotable) {
-      const text = `The longest sync took ${formatMs(syncs.maxMs)}; a stall of ${formatMs(stalls.limitMs)} can cost etcd its leader.`;
-      warnings.unshift({ code: 'fio-stall', text });
+      const call = longestMs === syncs.maxMs ? 'sync' : 'write';
+      const text = `The longest ${call} took ${formatMs(longestMs)}; a stall of ${formatMs(stalls.limitMs)} can cost etcd its leader.`;
+      warnings.push({ code: 'fio-stall', text });
     }
-    if (obstacle !== undefined) warnings.unshift({ ...obstacle, rulesOutVerdict: true });
+    const [p50Ms, p999Ms] = [percentileMs(syncs, 50), percentileMs(syncs, 99.9)];
     return [
       {
         schemaVersion: PROBE_SCHEMA_VERSION,
@@ -72,25 +83,37 @@ export function judgeFioJobs(
         ...(job.durationMs !== undefined && { durationS: job.durationMs / 1000 }),
         recipe: 'fio',
         verdict: obstacle === undefined ? verdict : 'inconclusive',
-        band: bandOf(p99Ms),
-        walFsyncMs,
+        band: bandOf(p99Of(shown)),
+        walFsyncMs: latencyOfTimes(shown, job.samples),
         p99IntervalMs: high === Infinity ? null : [low, high],
         confidence,
         budgetMs: budget.p99Ms,
         budget,
-        fio: { version, samples, p50Ms, p99Ms, p999Ms },
+        ...(p50Ms !== undefined &&
+          p999Ms !== undefined && { fio: { version, samples, p50Ms, p99Ms: p99Of(syncs), p999Ms } }),
         volume: { device: null, model: null, filesystem: null, mountOptions: null, rotational: null, class: null },
-        warnings,
+        warnings: [...warnings, { code: 'from-fio', text: originText(job, unjudged) }],
       },
     ];
   });
 }
 
+function p99Of(times: FioTimes): number {
+  return percentileMs(times, 99) ?? 0;
+}
+
+function waitText(writes: FioTimes, syncs: FioTimes): string {
+  const figure = p99Of(writes) > 0 ? `p99 ${formatMs(p99Of(writes))}` : `minimum ${formatMs(writes.minMs ?? 0)}`;
+  return `The writes waited, as with --direct or --sync: ${figure}. The syncs after them: p99 ${formatMs(p99Of(syncs))}.`;
+}
+
 function obstacleOf(
-  { samples, p50Ms }: FioSyncs,
+  job: FioJob,
+  syncs: FioTimes,
   failed: FioJob | undefined,
   ofP99: Verdict,
-  highMs: number,
+  ofSyncs: Bounds,
+  budget: Budget,
 ): { code: keyof typeof FIO_OBSTACLES; text: string } | undefined {
   if (failed !== undefined) {
     const meaning = ERRORS[failed.error] ?? 'see its output';
@@ -99,67 +122,35 @@ function obstacleOf(
       text: `Job '${failed.name}' ended with error ${failed.error} (${meaning}). Fix that, and run fio again.`,
     };
   }
-  if (p50Ms * 1000 < DEFAULT_THRESHOLDS.implausibleSync.value) {
+  if (isInMemory(job, syncs)) {
     return {
       code: 'fio-in-memory',
-      text: 'The syncs stayed in memory. Run fio with --directory on the disk for etcd.',
+      text: 'The syncs stayed in memory. Run fio with --directory on the disk for etcd, without --direct and --sync.',
     };
   }
-  if (samples === undefined) {
-    return {
-      code: 'fio-no-count',
-      text: 'The count is the least that these percentiles imply. Give all that fio printed.',
-    };
-  }
+  if (job.samples === undefined) return { code: 'fio-no-count', text: 'Give all that fio printed.' };
+  if (syncs.maxMs === undefined) return { code: 'fio-no-maximum', text: 'Give all that fio printed.' };
   if (ofP99 === 'pass') return undefined;
-  if (highMs === Infinity) return { code: 'fio-few-samples', text: 'Run fio with a larger --size.' };
+  if (ofSyncs.high === Infinity) return { code: 'fio-few-samples', text: 'Run fio with a larger --size.' };
+  if (ofSyncs.high < budget.p99Ms)
+    return { code: 'fio-slow-writes', text: 'Run fio without --direct and --sync, or etcdmark probe on that disk.' };
   return { code: 'fio-near-limit', text: 'fio keeps too few percentiles to decide. Run etcdmark probe on that disk.' };
 }
 
-function originText({ version, name, syncs }: FioJob, unjudged: readonly FioJob[]): string {
+/** After a write with O_SYNC, a sync has nothing left to do on a real disk either. */
+function isInMemory({ writes, bytesPerWrite = Infinity }: FioJob, syncs: FioTimes): boolean {
+  const writeMs = (writes && leastMedianMs(writes)) ?? 0;
+  if (bytesPerWrite <= CACHED_WRITE.mostBytes && writeMs > CACHED_WRITE.mostMs) return false;
+  return (leastMedianMs(syncs) ?? p99Of(syncs)) * 1000 < DEFAULT_THRESHOLDS.implausibleSync.value;
+}
+
+function originText({ version, name, samples }: FioJob, unjudged: readonly FioJob[]): string {
   return [
     `These are results of ${version}, job '${name}'. The volume is unknown, and the samples are assumed to be independent.`,
-    syncs?.samples === undefined ? 'Their number is a lower bound.' : [],
-    unjudged.map((job) => `Job '${job.name}' has no syncs and is not judged.`),
+    samples === undefined ? 'Their number is a lower bound.' : [],
+    unjudged.slice(0, MOST_NAMED_JOBS).map((job) => `Job '${job.name}' has no syncs and is not judged.`),
+    unjudged.length > MOST_NAMED_JOBS ? `Nor are ${unjudged.length - MOST_NAMED_JOBS} more.` : [],
   ]
     .flat()
     .join(' ');
-}
-
-/** If a sync was slower than the 99.5th percentile, there were at least 200. */
-function leastSamples({ percentiles }: FioSyncs): number {
-  const top = percentiles.at(-1)!;
-  const level = percentiles.findLast((one) => one.ms < top.ms && one.level < top.level)?.level ?? 0;
-  return Math.round(100 / (100 - level));
-}
-
-/** fio stores only some percentiles, so each bound is the next stored one, and the interval is rather too wide. */
-function p99Interval(
-  { percentiles, minMs, maxMs, p99Ms }: FioSyncs,
-  samples: number,
-  confidence: number,
-): { low: number; high: number } {
-  const { lower, upper } = quantileRanks(samples, 0.99, 1 - confidence);
-  const low = percentiles.findLast(({ level }) => (level / 100) * samples <= lower)?.ms ?? minMs;
-  const high = percentiles.find(({ level }) => (level / 100) * samples >= upper)?.ms ?? Math.max(maxMs, p99Ms);
-  return { low, high: upper > samples ? Infinity : high };
-}
-
-function latencyOf(syncs: FioSyncs, count: number): Latency {
-  return {
-    count,
-    min: syncs.minMs,
-    p50: syncs.p50Ms,
-    p90: syncs.p90Ms,
-    p99: syncs.p99Ms,
-    // fio's percentiles come from its buckets, which can be above the maximum.
-    p999: Math.min(syncs.p999Ms, syncs.maxMs),
-    max: syncs.maxMs,
-    mean: syncs.meanMs,
-    hdr: null,
-    buckets: [
-      ...syncs.percentiles.map(({ level, ms }) => ({ leMs: ms, count: Math.round((level / 100) * count) })),
-      { leMs: null, count },
-    ],
-  };
 }

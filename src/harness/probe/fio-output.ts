@@ -1,16 +1,20 @@
-/** Reads the syncs out of what fio printed: its text or its JSON, with any other text around. Source: fio(1), "Output". */
+/** Reads the syncs and writes out of what fio printed: its text or its JSON, with any other text around. Source: fio(1), "Output". */
 import { stripVTControlCharacters } from 'node:util';
 import { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
+import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { assertJsonWithinLimits } from '../../common/platform/user-file.ts';
-import type { FioJob, FioSyncs } from '../judge/fio.ts';
+import type { FioJob } from '../judge/fio.ts';
+import { percentileMs, type FioTimes } from '../judge/fio-times.ts';
 import { objectEnd } from '../results/run/parse.ts';
 
 type Refuse = (why: string) => never;
-type Percentiles = FioSyncs['percentiles'];
 
 const MS_PER: Readonly<Record<string, number>> = { nsec: 1e-6, usec: 1e-3, msec: 1 };
+const FACTORS: Readonly<Record<string, number>> = { '': 1, k: 1e3, M: 1e6, G: 1e9 };
 const CUT_OFF = 'is cut off or damaged: save all that fio prints';
+/** The options that open the file with O_DIRECT, O_SYNC or O_DSYNC. Source: fio(1), "I/O type". */
+const UNBUFFERED = /\b(?:direct=1|buffered=0|sync=(?:1|d?sync))\b/;
 
 /** All jobs, of which at least one has syncs. `name` stands for the text in errors. Throws UsageError. */
 export function parseFioOutput(output: string, name: string): FioJob[] {
@@ -20,22 +24,26 @@ export function parseFioOutput(output: string, name: string): FioJob[] {
   const text = stripVTControlCharacters(output).replaceAll('\u00a0', ' ');
   if (text.trim() === '') refuse('is empty: see whether fio has run');
   const ofJson = documentsIn(text, name, refuse).flatMap((document) => jobsOfJson(document, refuse));
+  const ofText = jobsOfText(text, refuse);
+  assertWithin(INPUT_LIMITS.fioJobs, Math.max(ofJson.length, ofText.length), name);
   // --output-format=normal,json prints each job twice.
-  const jobs = [...ofJson, ...jobsOfText(text, refuse).filter((job) => !ofJson.some((one) => isSameJob(one, job)))];
+  const jobs = [...ofJson, ...ofText.filter((job) => !ofJson.some((one) => isSameJob(one, job)))];
   const failed = jobs.find(({ error }) => error !== 0);
   if (failed === undefined && text.includes('fio: io_u error'))
     refuse('reports an I/O error: fix that, and run fio again');
   if (jobs.some(({ syncs }) => syncs !== undefined)) return jobs;
   if (failed !== undefined) refuse(`has no syncs, because fio ended with error ${failed.error}: run fio again`);
   if (jobs.length > 0) refuse('has no syncs: run fio with --fdatasync=1, in version 3.5 or newer');
-  if (/^\d;.*;.*;/m.test(text)) refuse("is in fio's terse format, which has no syncs: use --output-format=json");
+  if (/^\d;[^;\n]*;[^;\n]*;/m.test(text))
+    refuse("is in fio's terse format, which has no syncs: use --output-format=json");
   return refuse("is not the JSON output of fio, nor its text: it has no 'fio version' and no 'sync percentiles'");
 }
 
 function isSameJob(a: FioJob, b: FioJob): boolean {
-  const differenceMs = Math.abs((a.syncs?.meanMs ?? 0) - (b.syncs?.meanMs ?? 0));
   // The text has two decimals.
-  return a.name === b.name && a.error === b.error && differenceMs <= 0.01;
+  const areClose = (part: 'syncs' | 'writes'): boolean =>
+    Math.abs((a[part]?.meanMs ?? 0) - (b[part]?.meanMs ?? 0)) <= 0.01;
+  return a.name === b.name && a.error === b.error && areClose('syncs') && areClose('writes');
 }
 
 /** The JSON objects in the text that have fields of fio. */
@@ -62,11 +70,12 @@ function documentsIn(text: string, name: string, refuse: Refuse): unknown[] {
 
 const amount = z.number().nonnegative();
 const count = z.int().nonnegative().optional();
-const OptionsSchema = z.object({ fdatasync: z.string().optional(), fsync: z.string().optional() }).optional();
+const OptionsSchema = z.record(z.string(), z.unknown()).optional();
 const LatencySchema = z.object({
   min: amount,
   max: amount,
   mean: amount,
+  stddev: amount.optional(),
   N: count,
   percentile: z.record(z.string(), amount).default({}),
 });
@@ -75,7 +84,15 @@ const JobSchema = z.object({
   hostname: z.string().optional(),
   error: z.int().default(0),
   'job options': OptionsSchema,
-  write: z.object({ total_ios: count, runtime: count }).optional(),
+  write: z
+    .object({
+      total_ios: count,
+      io_bytes: amount.optional(),
+      runtime: count,
+      clat_ns: LatencySchema.optional(),
+      lat_ns: LatencySchema.optional(),
+    })
+    .optional(),
   sync: z.object({ total_ios: count, lat_ns: LatencySchema }).optional(),
 });
 const DocumentSchema = z.object({
@@ -92,31 +109,54 @@ function jobsOfJson(document: unknown, refuse: Refuse): FioJob[] {
   const jobs = data.jobs ?? data.client_stats?.filter(({ jobname }) => jobname !== 'All clients') ?? [];
   // A version of fio writes `sync` for every job or for none.
   if (new Set(jobs.map(({ sync }) => sync === undefined)).size !== 1) refuse(CUT_OFF);
-  return jobs.map(({ jobname, hostname, error, write, sync, 'job options': own }) => {
+  return jobs.map(({ jobname, hostname, error, write, sync, 'job options': own }): FioJob => {
     const name = hostname === undefined ? jobname : `${jobname} on ${hostname}`;
     const job = { name, version: data['fio version'], error, durationMs: write?.runtime };
-    if (sync === undefined || sync.lat_ns.N === 0 || sync.lat_ns.max === 0) return job;
-    const { min, max, mean, N, percentile } = sync.lat_ns;
-    const options = { ...data['global options'], ...own };
-    const writesPerSync = Number(options.fdatasync) || Number(options.fsync) || 1;
+    const syncs = timesOfJson(sync?.lat_ns, refuse);
+    if (syncs === undefined) return job;
+    const option = (key: string): unknown => own?.[key] ?? data['global options']?.[key];
+    const writesPerSync = Number(option('fdatasync')) || Number(option('fsync')) || 1;
+    const { total_ios: writes = 0, io_bytes: bytes = 0 } = write ?? {};
     // N came with fio 3.18, and `sync.total_ios` does not count fdatasync.
-    const samples = N ?? (sync.total_ios || Math.floor((write?.total_ios ?? 0) / writesPerSync));
-    const listed = Object.entries(percentile).map(([level, ns]) => ({ level: Number(level), ms: ns / 1e6 }));
-    return { ...job, syncs: syncsOf(samples, [min / 1e6, max / 1e6, mean / 1e6], listed, refuse) };
+    const samples = sync?.lat_ns.N ?? (sync?.total_ios || Math.floor(writes / writesPerSync));
+    // A switch without a value is on.
+    const switches = ['direct', 'buffered', 'sync'].map((key) => `${key}=${String(option(key)) || 1}`);
+    return {
+      ...job,
+      samples: samples || undefined,
+      syncs: withP99(syncs, refuse),
+      writes: writesOf(timesOfJson(write?.lat_ns, refuse), timesOfJson(write?.clat_ns, refuse)),
+      bytesPerWrite: bytes / writes || undefined,
+      isUnbuffered: UNBUFFERED.test(switches.join(' ')),
+    };
   });
+}
+
+function timesOfJson(latency: z.infer<typeof LatencySchema> | undefined, refuse: Refuse): FioTimes | undefined {
+  if (latency === undefined || latency.N === 0 || latency.max === 0) return undefined;
+  const [minMs, maxMs, meanMs, stdDevMs] = [latency.min, latency.max, latency.mean, latency.stddev].map(
+    (ns) => ns && ns / 1e6,
+  );
+  const percentiles = Object.entries(latency.percentile).map(([level, ns]) => ({ level: Number(level), ms: ns / 1e6 }));
+  return checked({ minMs, maxMs, meanMs, stdDevMs, percentiles }, refuse);
 }
 
 function jobsOfText(text: string, refuse: Refuse): FioJob[] {
   const version = /\bfio-\d+\.[\w.-]+/.exec(text)?.[0] ?? 'fio';
+  // The text names no options, but people paste their command with it.
+  const isUnbuffered = UNBUFFERED.test(text);
   const jobs = text.split(/^(?=.*\(groupid=)/m).flatMap((part): FioJob[] => {
     const header = /^(.*): \(groupid=\d+, jobs=\d+\): err= *(-?\d+)/.exec(part);
     if (header === null && part.includes('(groupid=')) refuse(CUT_OFF);
-    const durationMs = Number(/write: IOPS=.*\/ *(\d+)msec\)/.exec(part)?.[1]) || undefined;
-    const job = { name: header?.[1]!.trim() ?? 'unnamed', version, error: Number(header?.[2] ?? 0), durationMs };
-    const blocks = part.split(/(?=\bsync \([num]sec\):)/).slice(1);
-    if (blocks.length < part.split('sync percentiles').length - 1) refuse(CUT_OFF);
-    if (blocks.length > 0) return blocks.map((block) => ({ ...job, syncs: syncsOfText(block, refuse) }));
-    if (header === null) return [];
+    const job = { name: header?.[1]!.trim() ?? 'unnamed', version, error: Number(header?.[2] ?? 0), isUnbuffered };
+    // An excerpt can begin at the percentiles.
+    const blocks = part.split(/(?=\bsync \([num]sec\):)|(?=\bsync percentiles)(?<!\bsync \([num]sec\):[^|]{0,200})/);
+    const ofSyncs = blocks.flatMap((block, i) =>
+      /^sync (\([num]sec\):|percentiles)/.test(block)
+        ? { ...job, ...writesOfText(blocks[i - 1] ?? '', refuse), ...syncsOfText(block, refuse) }
+        : [],
+    );
+    if (ofSyncs.length > 0 || header === null) return ofSyncs;
     return part.includes('IO depths') && !part.includes('sync_file_range:') ? [job] : refuse(CUT_OFF);
   });
   // fio names all jobs before it starts. With --group_reporting fewer have results, so its last lines tell too.
@@ -124,36 +164,78 @@ function jobsOfText(text: string, refuse: Refuse): FioJob[] {
   return announced > jobs.length && !/Run status group|"jobname"/.test(text) ? refuse(CUT_OFF) : jobs;
 }
 
-function syncsOfText(block: string, refuse: Refuse): FioSyncs {
-  const [, unit, ...figures] =
-    /^sync \((\w+)\): min= *([\d.]+[kM]?) *, max= *([\d.]+[kM]?) *, avg= *([\d.]+),/.exec(block) ?? refuse(CUT_OFF);
-  const toMs = (figure: string): number => Number(figure.replace('k', 'e3').replace('M', 'e6')) * MS_PER[unit!]!;
-  const [, tableUnit, table = ''] = /sync percentiles \(([num]sec)\):((?:\s*^.*th=\[.*)+)/m.exec(block) ?? [];
-  const listed = [...table.matchAll(/\b(\d{1,3}\.\d+)th=\[ *(\d+)\]/g)].map(([, level, value]) => ({
+function syncsOfText(block: string, refuse: Refuse): Pick<FioJob, 'syncs' | 'samples'> {
+  // fio counts fsync as the fourth total. Its count of fdatasync ends up as the first of `short`.
+  const [, fsyncs, fdatasyncs] = /issued rwts: total=\d+,\d+,\d+,(\d+),? short=(\d+),/.exec(block) ?? [];
+  return {
+    syncs: withP99(timesOfText('sync', block, refuse) ?? refuse(CUT_OFF), refuse),
+    samples: Number(fsyncs) || Number(fdatasyncs) || undefined,
+  };
+}
+
+/** `before` is the text that ends at the syncs. Reads and trims have the same lines as writes. */
+function writesOfText(before: string, refuse: Refuse): Pick<FioJob, 'writes' | 'bytesPerWrite' | 'durationMs'> {
+  const sections = before.split(/(?=\b(?:read|write|trim|mixed) ?: IOPS=)/);
+  const own = sections.findLast((one) => !/^(read|trim|mixed) ?: IOPS=/.test(one)) ?? '';
+  const [, perS, bytesPerS] = /^write: IOPS=([\d.]+[kM]?), BW=\S+ \(([\d.]+[kMG]?)B\/s\)/.exec(own) ?? [];
+  return {
+    writes: writesOf(timesOfText('lat', own, refuse), timesOfText('clat', own, refuse)),
+    bytesPerWrite: numberOf(bytesPerS) / numberOf(perS) || undefined,
+    durationMs: Number(/^write: IOPS=.{0,100}\/ *(\d+)msec\)/.exec(own)?.[1]) || undefined,
+  };
+}
+
+/** `12.3k`. */
+function numberOf(text = ''): number {
+  const [, digits, prefix = ''] = /^([\d.]+)([kMG]?)$/.exec(text) ?? [];
+  return Number(digits) * FACTORS[prefix]!;
+}
+
+/** The line of figures and the table of percentiles with this name. Undefined if the text has neither. */
+function timesOfText(name: 'sync' | 'lat' | 'clat', text: string, refuse: Refuse): FioTimes | undefined {
+  const figure = ' *([\\d.]+[kM]?) *';
+  const line = new RegExp(
+    `\\b${name} \\(([num]sec)\\): +min=(?:${figure}, +max=${figure}, +avg=${figure},(?: +stdev=${figure})?)?`,
+  );
+  const [found, unit = '', ...figures] = line.exec(text) ?? [];
+  const [minMs, maxMs, meanMs, stdDevMs] = [0, 1, 2, 3].map((i) =>
+    figures[i] === undefined ? undefined : numberOf(figures[i]) * MS_PER[unit]!,
+  );
+  if (found !== undefined && minMs === undefined) refuse(CUT_OFF);
+  const [, tableUnit, rest = ''] = text.split(new RegExp(`\\b${name} percentiles \\(([num]sec)\\):`), 3);
+  if (found === undefined && tableUnit === undefined) return undefined;
+  // People put dots in the place of rows, so the table ends only at the next heading.
+  const [table = ''] = rest.split(/\([num]sec\)|\bcpu +:/, 1);
+  const percentiles = [...table.matchAll(/\b(?<!\.)(\d{1,3}(?:\.\d{1,6})?)th=\[ *(\d+) *\]/g)].map(([, level, value]) => ({
     level: Number(level),
     ms: Number(value) * MS_PER[tableUnit!]!,
   }));
-  // fio counts fsync as the fourth total. Its count of fdatasync ends up as the first of `short`.
-  const [, fsyncs, fdatasyncs] = /issued rwts: total=\d+,\d+,\d+,(\d+),? short=(\d+),/.exec(block) ?? [];
-  return syncsOf(Number(fsyncs) || Number(fdatasyncs), figures.map(toMs), listed, refuse);
+  return checked({ minMs, maxMs, meanMs, stdDevMs, percentiles }, refuse);
 }
 
-function syncsOf(
-  samples: number,
-  [minMs = NaN, maxMs = NaN, meanMs = NaN]: readonly number[],
-  listed: Percentiles,
-  refuse: Refuse,
-): FioSyncs {
-  const percentiles = listed.filter(({ level }) => level !== 0).sort((a, b) => a.level - b.level);
-  const at = (wanted: number): number =>
-    percentiles.find(({ level }) => level === wanted)?.ms ??
-    refuse(`has no percentile ${wanted} of the syncs: run fio without --percentile_list, and save all that it prints`);
-  const figures = { p99Ms: at(99), p50Ms: at(50), p90Ms: at(90), p999Ms: at(99.9) };
+/** Source: assumed; handing a write to the kernel takes some microseconds, so with more than this the write waited there. */
+const SUBMISSION_MS = 0.1;
+
+/** By default, fio keeps percentiles only of the completion. An asynchronous engine can also wait while it submits. */
+function writesOf(total: FioTimes | undefined, completion: FioTimes | undefined): FioTimes | undefined {
+  if (total === undefined || completion === undefined || total.percentiles.length > 0) return total ?? completion;
+  const [totalMs = 0, completionMs = totalMs] = [total.meanMs, completion.meanMs];
+  return totalMs - completionMs <= SUBMISSION_MS ? { ...total, percentiles: completion.percentiles } : total;
+}
+
+function withP99(syncs: FioTimes, refuse: Refuse): FioTimes {
+  if (percentileMs(syncs, 99) !== undefined) return syncs;
+  return refuse('has no percentile 99 of the syncs: run fio without --percentile_list, and save all that it prints');
+}
+
+function checked(times: FioTimes, refuse: Refuse): FioTimes {
+  const { minMs = 0, maxMs = Infinity, meanMs = 0 } = times;
+  const percentiles = times.percentiles.filter(({ level }) => level !== 0).sort((a, b) => a.level - b.level);
   // Percentiles are the middles of fio's buckets, and its text rounds them up to whole units.
   const topMs = 1.1 * maxMs + 1;
   const isInOrder = percentiles.every(
-    ({ level, ms }, i) => level > 0 && level <= 100 && ms <= (percentiles[i + 1]?.ms ?? topMs),
+    ({ level, ms }, i) => level > 0 && level <= 100 && ms < Infinity && ms <= (percentiles[i + 1]?.ms ?? topMs),
   );
   if (!(isInOrder && minMs <= maxMs && meanMs <= topMs)) refuse('is damaged: its figures contradict each other');
-  return { samples: samples > 0 ? samples : undefined, minMs, maxMs, meanMs, ...figures, percentiles };
+  return { ...times, percentiles };
 }

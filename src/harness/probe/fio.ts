@@ -1,6 +1,7 @@
 /** Runs fio next to a probe for comparison. */
 import { execa } from 'execa';
 import { OperationError, UsageError, errorCode, errorMessage } from '../../common/base/errors.ts';
+import { percentileMs } from '../judge/fio-times.ts';
 import { formatMs, formatNumber, isMeasured } from '../results/run/index.ts';
 import type { Latency, Probe } from '../results/run/index.ts';
 import { median, ratioOf, sum } from '../results/stats/index.ts';
@@ -15,9 +16,13 @@ type FioFigures = NonNullable<Probe['fio']>;
 
 /** The results of the first job with syncs. Throws UsageError if there is none. */
 export function parseFio(text: string, name: string): FioFigures {
-  const { version, syncs } = parseFioOutput(text, name).find((job) => job.syncs !== undefined)!;
-  const { samples = 0, p50Ms, p99Ms, p999Ms } = syncs!;
-  return { version, samples, p50Ms, p99Ms, p999Ms };
+  const { version, syncs, samples = 0 } = parseFioOutput(text, name).find((job) => job.syncs !== undefined)!;
+  const at = (level: number): number => {
+    const ms = percentileMs(syncs!, level);
+    if (ms === undefined) throw new UsageError(`${name} has no percentile ${level} of the syncs`);
+    return ms;
+  };
+  return { version, samples, p50Ms: at(50), p99Ms: at(99), p999Ms: at(99.9) };
 }
 
 /** Runs fio with a recipe's flags in `directory` and removes its file. Throws OperationError if fio is missing or fails. */

@@ -7,6 +7,7 @@ import type { Histogram } from 'hdr-histogram-js';
 import { OperationError, assert, errorMessage } from '../../common/base/errors.ts';
 import { emptyLatency, isMeasured } from './run/index.ts';
 import type { Latency } from './run/index.ts';
+import { largest, smallest } from './stats/index.ts';
 
 export type { Histogram } from 'hdr-histogram-js';
 
@@ -60,8 +61,8 @@ export function combineLatencies(parts: readonly Latency[]): Latency {
     combined.add(histogramFrom(part));
   }
   // The minimum and maximum of the parts are exact; those of the decoded histograms have only three digits.
-  const min = Math.min(...measured.map((part) => part.min));
-  const max = Math.max(...measured.map((part) => part.max));
+  const min = smallest(measured.map((part) => part.min));
+  const max = largest(measured.map((part) => part.max));
   return figuresOf(combined, min, max);
 }
 

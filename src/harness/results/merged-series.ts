@@ -1,6 +1,6 @@
 /** Keeps a series over time small, however long a measurement lasts. */
 import type { Probe } from './run/index.ts';
-import { sum } from './stats/index.ts';
+import { largest, sum } from './stats/index.ts';
 
 /** Each second of twelve minutes, and three times what a chart can show. */
 export const MOST_SERIES_POINTS = 720;
@@ -69,8 +69,8 @@ export function combineSyncs(seconds: readonly Syncs[]): Syncs {
   return {
     count,
     p50: sum(seconds, (second) => second.p50 * second.count) / count,
-    p99: Math.max(...seconds.map((second) => second.p99)),
-    max: Math.max(...seconds.map((second) => second.max)),
+    p99: largest(seconds.map((second) => second.p99)),
+    max: largest(seconds.map((second) => second.max)),
     ...(switches > 0 && { switches }),
   };
 }

@@ -43,3 +43,4 @@ export { warmUp } from './warm-up.ts';
 export type { Progress } from './collect.ts';
 export type { RunProfileOptions } from './run-profile.ts';
 export type { RunParts } from './summarize.ts';
+export { assertWatchesFit } from './watches.ts';

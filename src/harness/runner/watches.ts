@@ -1,7 +1,11 @@
 /** The watches of a run: which ones the profile opens, when they have caught up, and whether they delivered every event. */
+import { getHeapStatistics } from 'node:v8';
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
+import { UsageError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
+import { formatCount } from '../results/run/index.ts';
+import { sum } from '../results/stats/index.ts';
 import {
   entriesOf,
   entryOf,
@@ -11,6 +15,20 @@ import {
   type Profile,
 } from '../workload/index.ts';
 import type { Generator, WatchConfig, WatchReport } from './worker/generator.ts';
+
+/** Source: WATCHSRC */
+const HEAP_BYTES_PER_WATCH = 8_192;
+
+/** One process holds all watches of a machine. Here it has the same heap limit as this one. Throws UsageError. */
+export function assertWatchesFit({ name, watches }: Profile, heapBytes = getHeapStatistics().heap_size_limit): void {
+  const count = sum(watches, (group) => group.count);
+  const neededBytes = count * HEAP_BYTES_PER_WATCH;
+  if (neededBytes <= heapBytes) return;
+  throw new UsageError(
+    `the ${formatCount(count)} watches of ${name} need more memory than Node.js may use: ` +
+      `use fewer, or set NODE_OPTIONS=--max-old-space-size=${Math.ceil(neededBytes / 2 ** 20)}`,
+  );
+}
 
 export function planWatches(profile: Profile, keyspace: Keyspace, revision: number, version: string): WatchConfig[] {
   const checkedByKey = new Set<string>();
@@ -90,7 +108,7 @@ function eventsOfWrites(
     .filter(({ resourcePrefix }) => key.startsWith(resourcePrefix))
     .flatMap(({ number }) => ledgers.flatMap((ledger) => ledger.shelves[number] ?? []));
   if (!shelves.some(({ hasLeases }) => hasLeases)) return events;
-  return events - Math.max(0, deletions - shelves.reduce((sum, shelf) => sum + shelf.deletions, 0));
+  return events - Math.max(0, deletions - sum(shelves, (shelf) => shelf.deletions));
 }
 
 /** How many events a watch must deliver: all acknowledged writes, and at most the unanswered ones in addition. */
@@ -100,12 +118,12 @@ function expectedEvents(
   key: ByteString,
   startRevision: number,
 ): { least: number; most: number } {
-  const sum = { least: 0, unanswered: 0 };
+  const total = { least: 0, unanswered: 0 };
   const add = (entry: LedgerEntry): void => {
-    sum.least += entry.acknowledged;
-    sum.unanswered += entry.unanswered;
+    total.least += entry.acknowledged;
+    total.unanswered += entry.unanswered;
     // The watch starts after this write.
-    if (entry.preloadedAt > 0 && entry.preloadedAt <= startRevision) sum.least--;
+    if (entry.preloadedAt > 0 && entry.preloadedAt <= startRevision) total.least--;
   };
   for (const space of spaces) {
     const { number, resourcePrefix } = space;
@@ -116,13 +134,13 @@ function expectedEvents(
         if (entry !== undefined) add(entry);
       } else if (resourcePrefix === key) {
         const gone = ledger.shelves[number]?.gone;
-        sum.least += gone?.acknowledged ?? 0;
-        sum.unanswered += gone?.unanswered ?? 0;
+        total.least += gone?.acknowledged ?? 0;
+        total.unanswered += gone?.unanswered ?? 0;
         for (const entry of entriesOf(ledger, number)) add(entry);
       }
     }
   }
-  return { least: sum.least, most: sum.least + sum.unanswered };
+  return { least: total.least, most: total.least + total.unanswered };
 }
 
 interface WatchAudit {

@@ -24,6 +24,8 @@ export function parseResult(json: string, name: string): Result {
   if (/^\{.*\}\n\{/.test(json)) {
     throw new UsageError(`${name} has one result on each line: save one of the lines to a file, and use that`);
   }
+  // A stored run can have hundreds of MB, so it is parsed only once.
+  if (/^\{\s*"schemaVersion": ?\d+,\s*"kind": ?"run"/.test(json)) return parseRun(json, name);
   const fields = outline(json);
   const { kind = 'run' } = fields;
   // A profile is printed in the form of its file, which has no kind.

@@ -48,7 +48,7 @@ type Written = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudge
   Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'recordSizes', OneOrMore> & {
     plan: string | ResultOf<'plan'>;
     disk: string | Probe | readonly (string | Probe)[];
-  } & Record<'label' | 'set' | 'object' | 'limit', Named> & {
+  } & Record<'label' | 'set' | 'object' | 'limit' | 'prometheusHeader', Named> & {
     whatIf: string | Optional<{ nodes: number; pods: number }>;
   };
 

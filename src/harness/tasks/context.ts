@@ -24,13 +24,22 @@ export function unlessInterrupted<T>(step: Promise<T>, signal: AbortSignal): Pro
   });
 }
 
-/** The command line for reports: without passwords, and quoted for a POSIX shell. */
+/** The command line for reports: without passwords and the values of headers, and quoted for a POSIX shell. */
 export function commandText(argv: readonly string[]): string {
   const words = argv.map((word, i) => {
+    const [, flag = '', header] = /^(--prometheus-?header=)(.*)/is.exec(word) ?? [];
+    if (header !== undefined || /^--prometheus-?header$/i.test(argv[i - 1] ?? ''))
+      return flag + withoutValue(header ?? word);
     if (/^--(prometheus-?)?user=/i.test(word)) return withoutPassword(word);
     return /^--(prometheus-?)?user$/i.test(argv[i - 1] ?? '') ? withoutPassword(word) : withoutSecrets(word);
   });
   return ['etcdmark', ...words.map(shellWord)].join(' ');
+}
+
+/** `Name: secret` becomes `Name=HIDDEN`. */
+function withoutValue(header: string): string {
+  const name = /^\s*([\w.-]+) *[:=]/.exec(header)?.[1];
+  return name === undefined ? 'HIDDEN' : `${name}=HIDDEN`;
 }
 
 /** `name:secret` becomes `name:PASSWORD`. */

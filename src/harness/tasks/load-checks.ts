@@ -5,7 +5,7 @@ import { OperationError } from '../../common/base/errors.ts';
 import { checkTarget, freeBytesOf, type TargetSpec } from '../cluster/index.ts';
 import { settingsOf } from '../cluster/spawned.ts';
 import { formatBytes } from '../results/run/index.ts';
-import { assertEndpointsSafe } from '../runner/index.ts';
+import { assertEndpointsSafe, assertWatchesFit } from '../runner/index.ts';
 import { prepareRunRoot } from '../store/run-directory.ts';
 import { dryRun, type Profile } from '../workload/index.ts';
 import { specFor, type LoadArguments } from './load-options.ts';
@@ -17,9 +17,16 @@ const RESERVED_SEGMENTS = 2;
 /** Old segments that etcd keeps. Source: etcd --max-wals. */
 const KEPT_SEGMENTS = 5;
 
-/** Throws if the results cannot be stored, or if the target cannot be used, must not be loaded, or has too little space. */
-export async function checkLoad(profiles: readonly Profile[], spec: TargetSpec, load: LoadArguments): Promise<void> {
+/** Other machines that send the load. Their memory is not known here. */
+interface Places {
+  readonly hosts?: string | undefined;
+  readonly kubernetes?: boolean;
+}
+
+/** Throws if the watches do not fit, the results cannot be stored, or the target cannot be used, must not be loaded, or has too little space. */
+export async function checkLoad(profiles: readonly Profile[], spec: TargetSpec, load: LoadArguments & Places): Promise<void> {
   const { databaseBytes = 0 } = load;
+  if (load.hosts === undefined && load.kubernetes !== true) for (const profile of profiles) assertWatchesFit(profile);
   const neighbourBytes = checkNeighbour(spec, load);
   if (load.output !== undefined) await prepareRunRoot(load.output);
   await checkTarget(spec);

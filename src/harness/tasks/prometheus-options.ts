@@ -4,7 +4,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
 import { readHistory, type History, type Period } from '../cluster/metrics/history.ts';
 import type { TaskContext } from './context.ts';
-import { grouped, option, seconds, text, type Kind, type Values } from './options.ts';
+import { grouped, listOption, option, seconds, text, type Kind, type Values } from './options.ts';
 
 const address: Kind<URL> = {
   placeholder: 'URL',
@@ -41,6 +41,16 @@ const labelSelector: Kind<string> = {
   },
 };
 
+/** Also `NAME: VALUE`, as for curl. The error does not repeat the text, because it may be a secret. */
+const header: Kind<readonly [name: string, value: string]> = {
+  placeholder: 'NAME=VALUE',
+  parse: (typed, flag) => {
+    const [, name, value] = /^([\w.-]+) *[:=] *([!-~][ -~]*)$/.exec(typed.trim()) ?? [];
+    if (name !== undefined && value !== undefined) return [name.toLowerCase(), value];
+    throw new UsageError(`${flag} needs a name and a value in ASCII: write X-Scope-OrgID=TENANT`);
+  },
+};
+
 export const PROMETHEUS_OPTIONS = grouped('Prometheus', {
   prometheus: option('--prometheus', address, 'Read the metrics of etcd from this Prometheus'),
   sinceS: option('--since', seconds, 'How far to look back, such as 12h'),
@@ -48,6 +58,11 @@ export const PROMETHEUS_OPTIONS = grouped('Prometheus', {
   selector: option('--selector', labelSelector, 'Labels of the cluster, if there are several: job=etcd,cluster=prod'),
   prometheusTokenFile: option('--prometheus-token-file', text('FILE'), 'File with a bearer token for Prometheus'),
   prometheusUser: option('--prometheus-user', text('NAME:PASSWORD'), 'User of Prometheus'),
+  prometheusHeader: listOption(
+    '--prometheus-header',
+    header,
+    "HTTP header, such as Mimir's X-Scope-OrgID=TENANT; can be repeated",
+  ),
   prometheusCacert: option('--prometheus-cacert', text('FILE'), 'CA certificate that verifies Prometheus'),
 });
 
@@ -61,15 +76,21 @@ export async function historyOf(
 ): Promise<History | undefined> {
   const { prometheus, prometheusCacert: ca, selector = '', sinceS = defaultSinceS, untilMs = Infinity } = args;
   if (prometheus === undefined) {
-    for (const name of ['selector', 'prometheusTokenFile', 'prometheusUser', 'prometheusCacert'] as const) {
-      if (args[name] !== undefined) throw new UsageError(`${PROMETHEUS_OPTIONS[name].flag} needs --prometheus URL`);
+    for (const name of [
+      'selector',
+      'prometheusTokenFile',
+      'prometheusUser',
+      'prometheusHeader',
+      'prometheusCacert',
+    ] as const) {
+      if (args[name]?.length) throw new UsageError(`${PROMETHEUS_OPTIONS[name].flag} needs --prometheus URL`);
     }
     return undefined;
   }
   const server = {
     // People copy the address from their browser.
-    url: prometheus.origin + prometheus.pathname.replace(/(\/(graph|query|api\/v1(\/\w+)?))?\/?$/, ''),
-    authorization: authorizationOf(args, prometheus),
+    url: prometheus.origin + prometheus.pathname.replace(/(\/(graph|query|vmui|api\/v1(\/\w+)?))?\/?$/, ''),
+    headers: headersOf(args, prometheus),
     tls: ca === undefined ? undefined : { ca: Buffer.from(readUserText(ca, '--prometheus-cacert')) },
     signal,
     warnings: new Set<string>(),
@@ -80,11 +101,25 @@ export async function historyOf(
   return readHistory(server, selector, period).finally(() => progress.done());
 }
 
+function headersOf(args: PrometheusArguments, url: URL): Record<string, string> {
+  const headers = new Map(args.prometheusHeader);
+  if (headers.size < args.prometheusHeader.length)
+    throw new UsageError('--prometheus-header names a header twice: remove one of them');
+  const authorization = authorizationOf(args, url);
+  if (authorization === undefined) return Object.fromEntries(headers);
+  if (headers.has('authorization'))
+    throw new UsageError(
+      '--prometheus-header Authorization and a token or user cannot be combined: remove one of them',
+    );
+  return { ...Object.fromEntries(headers), authorization };
+}
+
 function authorizationOf(args: PrometheusArguments, { username, password }: URL): string | undefined {
   const inUrl = username === '' ? undefined : unescape(`${username}:${password}`);
   const { prometheusTokenFile: file, prometheusUser: user = inUrl } = args;
   if (user !== undefined) {
-    if (file !== undefined) throw new UsageError('--prometheus-token-file and a user cannot be combined: remove one of them');
+    if (file !== undefined)
+      throw new UsageError('--prometheus-token-file and a user cannot be combined: remove one of them');
     if (!user.includes(':')) throw new UsageError('--prometheus-user needs a password: write NAME:PASSWORD');
     return `Basic ${Buffer.from(user).toString('base64')}`;
   }

@@ -2,7 +2,7 @@
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { shellWord } from '../../../common/base/shell.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, SERVER_ID } from './names.ts';
-import { matchersOf, queryRange, type Labels, type Prometheus, type Steps } from './prometheus.ts';
+import { matchersOf, queryLabels, queryRange, type Labels, type Prometheus, type Steps } from './prometheus.ts';
 import { readingOf, type Reading } from './readings.ts';
 import { clustersOf, membersOf, nameOf, selectorOf, type ScrapeTarget } from './scrape-targets.ts';
 
@@ -74,17 +74,21 @@ export async function readHistory(server: Prometheus, selector: string, period: 
 }
 
 async function findTargets(server: Prometheus, selector: string, steps: Steps): Promise<ScrapeTarget[]> {
-  const seen = async (...names: string[]): Promise<Labels[]> => {
+  const seen = (...names: string[]): Promise<Labels[]> => {
     const query = names.map((name) => `count_over_time(${name}{${selector}}[${steps.endS - steps.startS}s])`);
-    const found = await queryRange(server, query.join(' or '), { ...steps, startS: steps.endS });
-    return found.map(({ labels }) => labels);
+    return queryLabels(server, query.join(' or '), steps.endS);
   };
   const targets = await seen(...MARKERS);
-  const related = await seen(SERVER_ID, COUNTERS.peerSentBytes, `${HISTOGRAMS.peerRtt}_bucket`);
+  const byInstance = new Map<string | undefined, Labels[]>(targets.map(({ instance }) => [instance, []]));
+  for (const one of await seen(SERVER_ID, COUNTERS.peerSentBytes, `${HISTOGRAMS.peerRtt}_bucket`))
+    byInstance.get(one['instance'])?.push(one);
   return targets.map((labels) => {
-    const own = related.filter((one) => Object.entries(labels).every(([name, value]) => one[name] === value));
+    const pairs = Object.entries(labels);
+    const own = byInstance
+      .get(labels['instance'])!
+      .filter((one) => pairs.every(([name, value]) => one[name] === value));
     const valuesOf = (name: string): string[] => own.flatMap((one) => one[name] ?? []);
-    return { labels, id: valuesOf('server_id')[0], peerIds: valuesOf('To') };
+    return { labels, id: valuesOf('server_id')[0], peerIds: [...new Set(valuesOf('To'))] };
   });
 }
 

@@ -1,4 +1,4 @@
-/** Queries to a Prometheus. Source: Prometheus documentation, "HTTP API". */
+/** Queries to a Prometheus, or to a server with its API. Source: Prometheus documentation, "HTTP API". */
 import { z } from 'zod';
 import { errorCode, firstLine, OperationError, UsageError } from '../../../common/base/errors.ts';
 import type { TlsOptions } from '../control/index.ts';
@@ -9,7 +9,8 @@ export type Labels = Readonly<Record<string, string>>;
 export interface Prometheus {
   /** Without a password, and without a slash at its end. */
   readonly url: string;
-  readonly authorization?: string | undefined;
+  /** By their names in lower case. Any value can be a secret. */
+  readonly headers: Labels;
   readonly tls?: TlsOptions | undefined;
   readonly signal: AbortSignal;
   /** Collects what the server says about its answers, such as that a store was down. */
@@ -36,6 +37,8 @@ const AnswerSchema = z.union([
   z.object({
     status: z.literal('success'),
     warnings: z.string().array().optional(),
+    /** A cluster of VictoriaMetrics answers although some of its storage nodes are down. */
+    isPartial: z.boolean().optional(),
     data: z.object({
       result: z
         .object({
@@ -47,41 +50,73 @@ const AnswerSchema = z.union([
   }),
 ]);
 
+type Answer = z.infer<typeof AnswerSchema>;
+
+/** The labels of the series that a query has at one time. VictoriaMetrics has no points of its last 30 s in a range. */
+export async function queryLabels(server: Prometheus, query: string, atS: number): Promise<Labels[]> {
+  return seriesIn(await ask(server, 'query', { query, time: String(atS) }), server).map(({ labels }) => labels);
+}
+
 /** A range that is too much for the server is read in parts, so one series can come in several. */
 export async function queryRange(server: Prometheus, query: string, steps: Steps): Promise<Series[]> {
   const { startS, endS, stepS } = steps;
-  const answer = await ask(server, { query, start: String(startS), end: String(endS), step: String(stepS) });
-  if (answer.status === 'success') {
-    for (const warning of answer.warnings ?? []) server.warnings.add(warning);
-    return answer.data.result.map(({ metric, values }) => ({
-      labels: metric,
-      points: values.map(([atS, text]) => [atS, Number(text)] as const).filter(([, value]) => Number.isFinite(value)),
-    }));
-  }
-  if (/too many samples|maximum resolution/.test(answer.error) && endS > startS) {
+  // For its cache, VictoriaMetrics would move both ends to multiples of the step. Other servers ignore `nocache`.
+  const range = { start: String(startS), end: String(endS), step: String(stepS), nocache: '1' };
+  const answer = await ask(server, 'query_range', { query, ...range });
+  if (answer.status === 'error' && /too many samples|maximum resolution/.test(answer.error) && endS > startS) {
     const middleS = startS + Math.floor((endS - startS) / stepS / 2) * stepS;
     const early = await queryRange(server, query, { ...steps, endS: middleS });
     return early.concat(await queryRange(server, query, { ...steps, startS: middleS + stepS }));
   }
-  const refusal = `Prometheus at ${server.url} refuses the query: ${firstLine(answer.error)}`;
-  if (answer.errorType === 'bad_data') throw new UsageError(`${refusal}. Check --selector`);
-  throw new OperationError(`${refusal}. Try a shorter --since`);
+  return seriesIn(answer, server);
 }
 
-async function ask(server: Prometheus, parameters: Labels): Promise<z.infer<typeof AnswerSchema>> {
-  const { url, authorization, tls, signal } = server;
-  const address = `${url}/api/v1/query_range?${new URLSearchParams(parameters).toString()}`;
-  const headers = authorization === undefined ? {} : { authorization };
-  const { status, body } = await httpGet(address, TIMEOUT_MS, tls, { headers, signal }).catch((error: unknown) => {
+function seriesIn(answer: Answer, server: Prometheus): Series[] {
+  if (answer.status === 'error') {
+    const refusal = `Prometheus at ${server.url} refuses the query: ${firstLine(withoutHeaders(answer.error, server))}`;
+    // VictoriaMetrics has one type for all errors.
+    if (answer.errorType === 'bad_data' || /cannot parse|invalid regexp/.test(answer.error))
+      throw new UsageError(`${refusal}. Check --selector`);
+    throw new OperationError(`${refusal}. Try a shorter --since`);
+  }
+  for (const warning of answer.warnings ?? []) server.warnings.add(withoutHeaders(warning, server));
+  if (answer.isPartial === true) server.warnings.add('the answer is partial');
+  return answer.data.result.map(({ metric, values }) => ({
+    labels: metric,
+    points: values.map(([atS, text]) => [atS, Number(text)] as const).filter(([, value]) => Number.isFinite(value)),
+  }));
+}
+
+/** A server can repeat what it was sent, with or without a scheme such as `Bearer`. */
+function withoutHeaders(text: string, { headers }: Prometheus): string {
+  return Object.values(headers).reduce((rest, value) => {
+    const secret = value.replace(/^\w+ +/, '').replace(/\W/g, '\\$&');
+    return rest.replace(new RegExp(`(?<![a-z\\d])${secret}(?![a-z\\d])`, 'gi'), 'HIDDEN');
+  }, text);
+}
+
+async function ask(server: Prometheus, path: 'query' | 'query_range', parameters: Labels): Promise<Answer> {
+  const { url, headers, tls, signal } = server;
+  const address = `${url}/api/v1/${path}?${new URLSearchParams(parameters).toString()}`;
+  const deadline = AbortSignal.timeout(TIMEOUT_MS);
+  const options = { headers, signal: AbortSignal.any([deadline, signal]) };
+  const { status, body } = await httpGet(address, TIMEOUT_MS, tls, options).catch((error: unknown) => {
     signal.throwIfAborted();
+    if (deadline.aborted)
+      throw new OperationError(
+        `Prometheus at ${url} gave no complete answer within ${TIMEOUT_MS / 1_000} s. Try a shorter --since`,
+      );
     const isUntrusted = /SELF_SIGNED|UNABLE_TO/.test(errorCode(error) ?? '');
     const hint = isUntrusted ? 'Add --prometheus-cacert FILE' : 'Check --prometheus';
     throw new OperationError(`Prometheus at ${url} cannot be read: ${firstLine(error) || errorCode(error)}. ${hint}`);
   });
+  // Source: ErrNoOrgID of grafana/dskit, which Mimir answers with.
+  if (status !== 200 && body.includes('no org id'))
+    throw new OperationError(`Prometheus at ${url} needs a tenant: add --prometheus-header X-Scope-OrgID=TENANT`);
   if (status === 401 || status === 403) {
-    const verb = authorization === undefined ? 'add' : 'check';
+    const verb = 'authorization' in headers ? 'check' : 'add';
     throw new OperationError(
-      `Prometheus at ${url} denies access (${status}): ${verb} --prometheus-token-file or --prometheus-user`,
+      `Prometheus at ${url} denies access (${status}): ${verb} --prometheus-token-file, --prometheus-user or --prometheus-header`,
     );
   }
   try {

@@ -9,20 +9,39 @@ interface Sample {
 /** Samples by metric name. A histogram has three names: `_bucket`, `_sum` and `_count`. */
 export type Metrics = ReadonlyMap<string, readonly Sample[]>;
 
-const LINE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?\s+(\S+)(?:\s+-?\d+)?$/;
+export interface NamedSample extends Sample {
+  readonly name: string;
+  /** The name with its labels, as written. */
+  readonly series: string;
+}
+
+const QUOTED = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
+const LABELS = String.raw`\{ ?((?:(?:\w+|${QUOTED})=${QUOTED}(?:, ?| ?(?=\})))*)\}`;
+const LINE = new RegExp(String.raw`^(([a-zA-Z_:][\w:]*)(?: ?${LABELS})?)\s+(\S+)(?:\s+-?\d+)?$`);
 const LABEL = /([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/g;
 
-/** Parses Prometheus' text format as etcd writes it; lines in another format are ignored. */
+/** Undefined if the line is not a series and a number. */
+export function sampleIn(line: string): NamedSample | undefined {
+  const [, series = '', name = '', labels = '', number = ''] = LINE.exec(line) ?? [];
+  const value = toNumber(number);
+  return value === undefined ? undefined : { name, series, labels: labelsOf(labels), value };
+}
+
+/** For text as a program wrote it: other lines are ignored. What people have saved goes through `StrictReader`. */
 export function parseMetrics(text: string): Metrics {
+  return metricsOf(text.split('\n').flatMap((line) => sampleIn(line) ?? []));
+}
+
+export function metricsOf(samples: readonly NamedSample[]): Metrics {
   const metrics = new Map<string, Sample[]>();
-  for (const line of text.split('\n')) {
-    const [, name = '', labels = '', number = ''] = LINE.exec(line) ?? [];
-    const value = toNumber(number);
-    if (value === undefined) continue;
-    if (!metrics.has(name)) metrics.set(name, []);
-    metrics.get(name)!.push({ labels: labelsOf(labels), value });
-  }
+  for (const { name, labels, value } of samples) add(metrics, name, { labels, value });
   return metrics;
+}
+
+function add(metrics: Map<string, Sample[]>, name: string, sample: Sample): void {
+  const known = metrics.get(name);
+  if (known === undefined) metrics.set(name, [sample]);
+  else known.push(sample);
 }
 
 function labelsOf(text: string): Record<string, string> {
@@ -36,8 +55,7 @@ function labelsOf(text: string): Record<string, string> {
 function toNumber(text: string): number | undefined {
   if (text === '+Inf' || text === 'Inf') return Infinity;
   if (text === '-Inf') return -Infinity;
-  const value = Number(text);
-  return text === '' || Number.isNaN(value) ? undefined : value;
+  return /^[+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i.test(text) ? Number(text) : undefined;
 }
 
 /** The sum over all label sets of a metric; undefined if the member does not export it. */
@@ -53,7 +71,8 @@ export function byLabel(metrics: Metrics, ...labels: readonly string[]): Map<str
       const value = labels.map((label) => sample.labels[label]).find((one) => one !== undefined);
       if (value === undefined) continue;
       const part = parts.get(value) ?? new Map<string, Sample[]>();
-      parts.set(value, part.set(name, [...(part.get(name) ?? []), sample]));
+      parts.set(value, part);
+      add(part, name, sample);
     }
   }
   return parts;

@@ -1,5 +1,6 @@
 /** Axes, encodings and layers that several charts use. Domains and ticks are set here, so that both widths of a chart agree. */
 import { formatMs } from '../../results/run/index.ts';
+import { largest, smallest } from '../../results/stats/index.ts';
 import { COLOUR, type LegendEntry, SERIES, type WidthName } from './draw.ts';
 
 /** The smallest duration on a logarithmic axis. Histograms count whole microseconds. */
@@ -8,8 +9,8 @@ export const LEAST_MS = 0.001;
 /** Round bounds (1, 2 or 5 times a power of ten) around positive values. */
 export function logDomain(values: readonly number[], always: readonly number[] = []): [number, number] {
   const positive = [...values, ...always].filter((value) => value > 0);
-  const low = positive.length === 0 ? 1 : Math.max(LEAST_MS, Math.min(...positive));
-  const high = positive.length === 0 ? 10 : Math.max(...positive, low);
+  const low = positive.length === 0 ? 1 : Math.max(LEAST_MS, smallest(positive));
+  const high = positive.length === 0 ? 10 : largest(positive, low);
   const domain: [number, number] = [roundDown(low), roundUp(high)];
   return domain[0] === domain[1] ? [domain[0], domain[1] * 10] : domain;
 }
@@ -27,7 +28,7 @@ export function logTicks([low, high]: readonly [number, number], most = 9): numb
 
 /** A round upper bound for a linear axis that starts at zero. */
 export function linearTop(values: readonly number[]): number {
-  const top = Math.max(1, ...values);
+  const top = largest(values, 1);
   const magnitude = 10 ** Math.floor(Math.log10(top));
   const step = [1, 1.5, 2, 3, 4, 5, 6, 8, 10].find((factor) => factor * magnitude >= top * 1.02) ?? 10;
   return rounded(step * magnitude);

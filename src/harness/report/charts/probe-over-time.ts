@@ -1,5 +1,6 @@
 import { combineSyncs } from '../../results/merged-series.ts';
 import { formatCount, formatMs, formatRate, formatSeconds, type Probe } from '../../results/run/index.ts';
+import { largest } from '../../results/stats/index.ts';
 import { latencyLines, linesLegend, rateArea, timeX } from './axes.ts';
 import type { Chart } from './draw.ts';
 import { grouped, LATENCY_LINES, MOST_POINTS, spanOf, TABLE_ROWS, type TimeMark, withMarks, timeText } from './time.ts';
@@ -46,7 +47,7 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
       formatMs(one.max),
       one.switches === 0 ? '–' : formatCount(one.switches),
     ]),
-    description: `Latency over ${formatSeconds(spanS)} against a budget of ${formatMs(budgetMs)}; max ${formatMs(Math.max(...seconds.map(({ max }) => max)))}.`,
+    description: `Latency over ${formatSeconds(spanS)} against a budget of ${formatMs(budgetMs)}; max ${formatMs(largest(seconds.map(({ max }) => max)))}.`,
   });
 }
 

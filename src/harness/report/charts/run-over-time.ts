@@ -1,4 +1,5 @@
 import { combineLatencies, histogramFrom } from '../../results/histogram.ts';
+import { MOST_SERIES_POINTS } from '../../results/merged-series.ts';
 import {
   formatCount,
   formatMs,
@@ -25,6 +26,7 @@ import { type Chart, COLOUR, type WidthName } from './draw.ts';
 import {
   EVENT_MARKS,
   grouped,
+  groupedBy,
   LATENCY_LINES,
   MOST_POINTS,
   spanOf,
@@ -52,11 +54,28 @@ export type Slices = (most: number) => readonly Slice[];
 /** Each slice combines the whole histograms of its seconds. */
 export function slicesOf(run: Run): Slices {
   const known = new Map<number, readonly Slice[]>();
+  let series: readonly SeriesPoint[] | undefined;
   return (most) => {
-    const found = known.get(most) ?? grouped(run.series, most, slice);
+    series ??= merged(run.series);
+    const found = known.get(most) ?? grouped(series, most, slice);
     known.set(most, found);
     return found;
   };
+}
+
+/** Early releases stored every second. Merged once, their histograms need not be decoded again for each chart. */
+function merged(series: readonly SeriesPoint[]): readonly SeriesPoint[] {
+  if (series.length <= 2 * MOST_SERIES_POINTS) return series;
+  const stepS = 2 ** Math.ceil(Math.log2(spanOf(series) / MOST_SERIES_POINTS));
+  return groupedBy(series, stepS, (t, spanS, points) => ({
+    t,
+    spanS,
+    completed: { all: sum(points, (point) => sum(Object.values(point.completed))) },
+    errors: sum(points, (point) => point.errors),
+    skipped: sum(points, (point) => point.skipped ?? 0),
+    responseMs: combineLatencies(points.map((point) => point.responseMs)),
+    warmup: points.every((point) => point.warmup === true),
+  }));
 }
 
 function slice(t: number, spanS: number, points: readonly SeriesPoint[]): Slice {

@@ -29,7 +29,15 @@ export function grouped<Second extends Span, Group>(
   const longestS = seconds.reduce((longest, { spanS = 1 }) => Math.max(longest, spanS), 1);
   // Merged seconds cannot be split between two groups.
   const stepS = 2 ** Math.ceil(Math.log2(longestS));
-  const spanS = Math.ceil(spanOf(seconds) / most / stepS) * stepS;
+  return groupedBy(seconds, Math.ceil(spanOf(seconds) / most / stepS) * stepS, combine);
+}
+
+/** Divides the seconds into groups of `spanS`, and combines each. */
+export function groupedBy<Second extends Span, Group>(
+  seconds: readonly Second[],
+  spanS: number,
+  combine: (t: number, spanS: number, group: readonly Second[]) => Group,
+): Group[] {
   const groups = new Map<number, Second[]>();
   for (const second of seconds) {
     const start = Math.floor(second.t / spanS) * spanS;

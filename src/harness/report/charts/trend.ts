@@ -1,4 +1,5 @@
 import type { HistoryEntry, Trend } from '../../judge/gate/document.ts';
+import { largest } from '../../results/stats/index.ts';
 import { linesLegend, verticalLines, scaled } from './axes.ts';
 import { type Chart, COLOUR, SERIES, type WidthName } from './draw.ts';
 
@@ -55,7 +56,7 @@ function spec(
   const labelExpr = `utcFormat(datum.value, '${spanMs < 6 * DAY_MS ? '%-d %b %H:%M' : '%-d %b %Y'}')`;
   const timeAxis = { values: apart(times, gapMs), labelExpr, labelFlush: true };
   const x = scaled('t', domain, timeAxis, { nice: false, zero: false });
-  const ticks = roundTicks(Math.max(...lines.flat().map((value) => value ?? 0)), format);
+  const ticks = roundTicks(largest(lines.flat().map((value) => value ?? 0)), format);
   const axis = {
     values: ticks,
     labelFontSize: 11,

@@ -1,7 +1,7 @@
 /** The answer for results of fio. */
 import { FIO_OBSTACLES } from '../../judge/fio.ts';
 import { formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
-import { ifKnown, joined, orDash } from './parts.ts';
+import { ifKnown, joined } from './parts.ts';
 
 export function fioHeadline({ verdict, walFsyncMs, durationS, warnings }: Probe, budgetMs: number): string {
   const textOf = (code: string): string | undefined => warnings.find((warning) => warning.code === code)?.text;
@@ -9,8 +9,9 @@ export function fioHeadline({ verdict, walFsyncMs, durationS, warnings }: Probe,
   const side = (walFsyncMs.p99 ?? Infinity) < budgetMs ? 'within' : 'over';
   return joined(
     [
-      { pass: 'Yes.', fail: 'No.', inconclusive: `${joined(['Cannot tell', obstacle], ', because ')}.` }[verdict],
-      `fio measured a p99 of ${orDash(walFsyncMs, 'p99')}, ${side} the limit of ${formatMs(budgetMs)}.`,
+      { pass: 'Yes.', fail: 'No.', inconclusive: `${joined(['Inconclusive', obstacle], ', because ')}.` }[verdict],
+      `fio measured a p99 of ${formatMs(walFsyncMs.p99 ?? 0)}, ${side} the limit of ${formatMs(budgetMs)}.`,
+      textOf('fio-writes-wait'),
       textOf('fio-stall'),
       verdict === 'pass' &&
         ifKnown(durationS, (s) => `It watched for ${formatSeconds(s)}, and can have missed rarer stalls.`),

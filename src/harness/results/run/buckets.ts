@@ -13,9 +13,10 @@ export interface Buckets {
 /** Keeps only the bounds that all parts have, because pasted metrics can lack some. */
 export function addBuckets(all: readonly (Buckets | undefined)[]): Buckets {
   const parts = all.filter((part): part is Buckets => part !== undefined && part.count > 0);
+  const counts = parts.map(({ bounds }) => new Map(bounds.map(({ leS, count }) => [leS, count])));
   const bounds = (parts[0]?.bounds ?? []).map(({ leS }) => ({
     leS,
-    count: sum(parts.map((part) => part.bounds.find((one) => one.leS === leS)?.count ?? NaN)),
+    count: sum(counts, (part) => part.get(leS) ?? NaN),
   }));
   return {
     bounds: bounds.filter(({ count }) => !Number.isNaN(count)),

@@ -23,12 +23,16 @@ export const LatencySchema = storedObject({
   stdDev: quantity.optional(),
   hdr: z.string().nullable(),
   buckets: z.array(storedObject({ leMs: quantity.nullable(), count: z.int().nonnegative() })).optional(),
+  /** From a shortened output of fio: the figures that it lacks are null. */
+  lacksFigures: z.boolean().optional(),
+  /** From a shortened output of fio: `count` is only a minimum. */
+  isCountUnknown: z.boolean().optional(),
 }).superRefine((latency, context) => {
   const figures = FIGURES.map((name) => latency[name]);
   if (latency.count === 0 && figures.some((figure) => figure !== null)) {
     context.addIssue({ code: 'custom', message: 'with count 0, all figures must be null' });
   }
-  if (latency.count > 0 && figures.some((figure) => figure === null)) {
+  if (latency.count > 0 && latency.lacksFigures !== true && figures.some((figure) => figure === null)) {
     context.addIssue({ code: 'custom', message: 'with a count above 0, no figure may be null' });
   }
   if (latency.count > 0 && latency.hdr === null && latency.buckets === undefined) {
@@ -48,9 +52,9 @@ export function emptyLatency(): Latency {
   return { count: 0, min: null, p50: null, p90: null, p99: null, p999: null, max: null, mean: null, hdr: null };
 }
 
-/** Whether the Latency has samples. */
+/** Whether the Latency has samples and all figures. */
 export function isMeasured(latency: Latency | undefined): latency is MeasuredLatency {
-  return latency !== undefined && latency.count > 0;
+  return latency !== undefined && latency.count > 0 && latency.lacksFigures !== true;
 }
 
 /** The one with the highest p99. */

@@ -22,4 +22,5 @@ export { holmAdjusted, logRatios, pShiftAbove, pShiftBelow, ratioOf } from './si
 export type { PairedFigure } from './signed-rank.ts';
 export { changePoints, steadyState, type ChangePoint } from './change-points.ts';
 export { fitScalabilityLaw } from './scalability-law.ts';
+export { largest, smallest } from './extremes.ts';
 export { sum, sumIfKnown } from './sum.ts';

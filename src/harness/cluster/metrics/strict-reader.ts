@@ -1,0 +1,102 @@
+/** Picks the series that a job uses out of metrics that people have saved or pasted, for etcd and for kube-apiserver. */
+import { stripVTControlCharacters } from 'node:util';
+import { excerptOf } from '../../../common/base/excerpt.ts';
+import { INPUT_LIMITS, limitText } from '../../../common/base/input-limits.ts';
+import { sampleIn, type NamedSample } from './text.ts';
+
+/** Source: assumed; ten times the longest used line that has all labels of a federated Prometheus. */
+const MOST_LINE_CHARACTERS = 4_000;
+
+/** What mails, lists, tables, grep, time stamps and tools for many hosts put before a line. */
+const MARGIN = /^(?:[^\s#]+(?::|\]| \|))?(?:[^\p{L}#]|(?<=\d)[TZ])*$/u;
+/** The end of the line before, if its line break was lost. */
+const LINE_BEFORE = /^(?:[\w:]+(?:\{.*\})? [-+.\de]+|# (?:HELP|TYPE) \w+ .*?) ?$/;
+/** After a name: the words of a sentence, the operator of a query, or the rest of a wrapped `# TYPE`. */
+const PROSE =
+  /^(?:\{[^{}]*\})?(?:\[\d+[a-z]+\]|[`'"*)]*(?:[:,.?!]$|[:,.?!]? (?:(?!NaN|Inf)\(?\p{L}+[,:']?\p{L}* \S|(?:[=!<>]=|[<>/*–—-]) |(?:counter|gauge)$)))/u;
+/** These count whole things, so a point in their value separates thousands, or the exponent is lost. */
+const WHOLE = /(?:_bucket|_count|_bytes|_objects|(?<!seconds)_total)$/;
+/** No digit can follow these. Source: Go writes exponents with two digits. */
+const COMPLETE = /(?: 0|e[+-]\d\d| \d{13}|_leader(?:\{.*\})? 1)$/;
+
+export interface UsedSeries {
+  /** The full names of the used series, with `_bucket`, `_sum` and `_count`. */
+  readonly names: readonly string[];
+  /** The labels without which a series cannot be used, by its name. */
+  readonly neededLabels?: Readonly<Record<string, string>>;
+}
+
+export class StrictReader {
+  /** The line that was read last, if it is used and may have lost digits. Give the empty line after a final line break too. */
+  openLine: string | undefined;
+  private readonly used: UsedSeries;
+  private readonly errorOf: (why: string) => Error;
+  private readonly usedName: RegExp;
+  private count = 0;
+
+  /** The text for `errorOf` continues the name of the input: `is damaged…`. */
+  constructor(used: UsedSeries, errorOf: (why: string) => Error) {
+    this.used = used;
+    this.errorOf = errorOf;
+    this.usedName = new RegExp(`(?<![a-zA-Z_])(?:${used.names.join('|')})(?!\\w)`);
+  }
+
+  /** Undefined for other series and other text. Throws for a damaged line of a used series, and beyond the limit. */
+  read(raw: string): NamedSample | undefined {
+    this.openLine = undefined;
+    const start = raw.slice(0, MOST_LINE_CHARACTERS);
+    // grep --color puts its marks into the names.
+    const plain = start.includes('\x1b') ? stripVTControlCharacters(start) : start;
+    if (!this.usedName.test(plain)) return undefined;
+    // A copy, because a part of a string keeps the whole string alive.
+    const line = Buffer.from(plain)
+      .toString()
+      .replace(/[“”„]/g, '"')
+      .replace(/[\s\u200b]+/g, ' ')
+      .trim();
+    const { 0: name, index } = this.usedName.exec(line)!;
+    const [margin, text] = [line.slice(0, index), line.slice(index).replace(/ ?(?:`{1,3}|\|)$| # .*/, '')];
+    const isAtStart = MARGIN.test(margin) && !/\d$/.test(margin);
+    const sample = sampleIn(text);
+    if (!isAtStart) {
+      if (sample !== undefined && !margin.startsWith('# HELP') && LINE_BEFORE.test(margin))
+        throw this.damaged('a line break is missing', line);
+      return undefined;
+    }
+    if (sample === undefined) {
+      if (PROSE.test(line.slice(index + name.length))) return undefined;
+      throw this.damaged('this line is not a name and a number', line);
+    }
+    const fault = this.faultOf(sample, text);
+    if (fault !== undefined) throw this.damaged(fault, line);
+    if (++this.count > INPUT_LIMITS.metrics.most)
+      throw this.errorOf(`is over the limit of ${limitText(INPUT_LIMITS.metrics)}: give fewer scrapes`);
+    if (line.endsWith(text) && !COMPLETE.test(text)) this.openLine = text;
+    return sample;
+  }
+
+  private faultOf({ name, series, labels, value }: NamedSample, text: string): string | undefined {
+    // A time stamp has 13 digits. Other digits after a space are the rest of the number.
+    const written = /^ (\S+)(?: \d{13})?$/.exec(text.slice(series.length))?.[1];
+    if (written === undefined || !Number.isFinite(value)) return 'this line is not a name and a number';
+    if (WHOLE.test(name) && (!Number.isInteger(value) || /^[1-9]\d{0,2}\.000$|e[+-]\d$/.test(written)))
+      return 'this count is cut, or not a whole number';
+    if (name.endsWith('_bucket') && !/^(?:\+?Inf|\d+(?:\.\d+)?(?:e[+-]?\d+)?)$/.test(labels['le'] ?? ''))
+      return 'this bucket has no number in its label le';
+    const needed = this.used.neededLabels?.[name];
+    return needed === undefined || labels[needed] ? undefined : `this line has no label ${needed}`;
+  }
+
+  private damaged(why: string, line: string): Error {
+    return this.errorOf(damagedText(`${why}: ${excerptOf(line)}`));
+  }
+}
+
+export function damagedText(why: string): string {
+  return `is damaged, so save it again: ${why}`;
+}
+
+/** `line` is the `openLine` at the end of `file`. */
+export function cutText(file: string, line: string): string {
+  return `${file} ends without a line break, so its last number may be cut: ${excerptOf(line)}`;
+}
