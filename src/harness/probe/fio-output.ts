@@ -206,10 +206,12 @@ function timesOfText(name: 'sync' | 'lat' | 'clat', text: string, refuse: Refuse
   if (found === undefined && tableUnit === undefined) return undefined;
   // People put dots in the place of rows, so the table ends only at the next heading.
   const [table = ''] = rest.split(/\([num]sec\)|\bcpu +:/, 1);
-  const percentiles = [...table.matchAll(/\b(?<!\.)(\d{1,3}(?:\.\d{1,6})?)th=\[ *(\d+) *\]/g)].map(([, level, value]) => ({
-    level: Number(level),
-    ms: Number(value) * MS_PER[tableUnit!]!,
-  }));
+  const percentiles = [...table.matchAll(/\b(?<!\.)(\d{1,3}(?:\.\d{1,6})?)th=\[ *(\d+) *\]/g)].map(
+    ([, level, value]) => ({
+      level: Number(level),
+      ms: Number(value) * MS_PER[tableUnit!]!,
+    }),
+  );
   return checked({ minMs, maxMs, meanMs, stdDevMs, percentiles }, refuse);
 }
 

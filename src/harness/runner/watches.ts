@@ -16,8 +16,8 @@ import {
 } from '../workload/index.ts';
 import type { Generator, WatchConfig, WatchReport } from './worker/generator.ts';
 
-/** Source: WATCHSRC */
-const HEAP_BYTES_PER_WATCH = 8_192;
+/** Source: measured, 2.3 kB stay in use for each of 20,000 watches. The rest is assumed, for opening them and for reports. */
+const HEAP_BYTES_PER_WATCH = 4_096;
 
 /** One process holds all watches of a machine. Here it has the same heap limit as this one. Throws UsageError. */
 export function assertWatchesFit({ name, watches }: Profile, heapBytes = getHeapStatistics().heap_size_limit): void {

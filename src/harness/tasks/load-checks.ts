@@ -24,7 +24,11 @@ interface Places {
 }
 
 /** Throws if the watches do not fit, the results cannot be stored, or the target cannot be used, must not be loaded, or has too little space. */
-export async function checkLoad(profiles: readonly Profile[], spec: TargetSpec, load: LoadArguments & Places): Promise<void> {
+export async function checkLoad(
+  profiles: readonly Profile[],
+  spec: TargetSpec,
+  load: LoadArguments & Places,
+): Promise<void> {
   const { databaseBytes = 0 } = load;
   if (load.hosts === undefined && load.kubernetes !== true) for (const profile of profiles) assertWatchesFit(profile);
   const neighbourBytes = checkNeighbour(spec, load);

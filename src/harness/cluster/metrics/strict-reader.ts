@@ -10,7 +10,7 @@ const MOST_LINE_CHARACTERS = 4_000;
 /** What mails, lists, tables, grep, time stamps and tools for many hosts put before a line. */
 const MARGIN = /^(?:[^\s#]+(?::|\]| \|))?(?:[^\p{L}#]|(?<=\d)[TZ])*$/u;
 /** The end of the line before, if its line break was lost. */
-const LINE_BEFORE = /^(?:[\w:]+(?:\{.*\})? [-+.\de]+|# (?:HELP|TYPE) \w+ .*?) ?$/;
+const LINE_BEFORE = String.raw`^[\w:]+(?:\{.*\})? [-+.\de]+|# TYPE \w+ (?:counter|gauge|histogram)`;
 /** After a name: the words of a sentence, the operator of a query, or the rest of a wrapped `# TYPE`. */
 const PROSE =
   /^(?:\{[^{}]*\})?(?:\[\d+[a-z]+\]|[`'"*)]*(?:[:,.?!]$|[:,.?!]? (?:(?!NaN|Inf)\(?\p{L}+[,:']?\p{L}* \S|(?:[=!<>]=|[<>/*–—-]) |(?:counter|gauge)$)))/u;
@@ -32,12 +32,14 @@ export class StrictReader {
   private readonly used: UsedSeries;
   private readonly errorOf: (why: string) => Error;
   private readonly usedName: RegExp;
+  private readonly joinedLines: RegExp;
   private count = 0;
 
   /** The text for `errorOf` continues the name of the input: `is damaged…`. */
   constructor(used: UsedSeries, errorOf: (why: string) => Error) {
     this.used = used;
     this.errorOf = errorOf;
+    this.joinedLines = new RegExp(`(?:${LINE_BEFORE}) ?(?:${used.names.join('|')})(?:\\{| -?\\d)`);
     this.usedName = new RegExp(`(?<![a-zA-Z_])(?:${used.names.join('|')})(?!\\w)`);
   }
 
@@ -56,13 +58,9 @@ export class StrictReader {
       .trim();
     const { 0: name, index } = this.usedName.exec(line)!;
     const [margin, text] = [line.slice(0, index), line.slice(index).replace(/ ?(?:`{1,3}|\|)$| # .*/, '')];
-    const isAtStart = MARGIN.test(margin) && !/\d$/.test(margin);
+    if (this.joinedLines.test(line)) throw this.damaged('a line break is missing', line);
+    if (!MARGIN.test(margin)) return undefined;
     const sample = sampleIn(text);
-    if (!isAtStart) {
-      if (sample !== undefined && !margin.startsWith('# HELP') && LINE_BEFORE.test(margin))
-        throw this.damaged('a line break is missing', line);
-      return undefined;
-    }
     if (sample === undefined) {
       if (PROSE.test(line.slice(index + name.length))) return undefined;
       throw this.damaged('this line is not a name and a number', line);

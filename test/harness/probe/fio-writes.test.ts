@@ -1,0 +1,102 @@
+/** fio 3.33 printed the files `fio-real-*`, as text and JSON, on a busy disk. The other files were written in its format. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { judgeFioJobs } from '../../../src/harness/judge/fio.ts';
+import { parseFioOutput } from '../../../src/harness/probe/index.ts';
+import { faultOf, type Probe } from '../../../src/harness/results/run/index.ts';
+import { runCli } from '../../support/cli.ts';
+
+const pathOf = (name: string): string => join(import.meta.dirname, '../../golden/fio', `fio-${name}`);
+const read = (name: string): string => readFileSync(pathOf(name), 'utf8');
+const JSON_PART = /^\{[^]*^\}/m;
+
+function judged(text: string, p99Ms = 10): Probe {
+  const [probe, other] = judgeFioJobs(parseFioOutput(text, 'f'), 'f', { name: 'etcd', p99Ms, source: 'etcd' });
+  expect([other, faultOf(probe!)]).toEqual([undefined, undefined]);
+  return probe!;
+}
+const outcome = (text: string): string[] => {
+  const { verdict, warnings } = judged(text);
+  return [verdict, ...warnings.slice(0, -1).map(({ code }) => code)];
+};
+
+it.each([
+  ['direct.txt', 99, /writes waited.* 15.3 ms.* 611 µs/],
+  ['twice-the-limit.txt', 99, /20.1 ms/],
+  ['shortened.txt', 3, /6.26 ms/],
+])('judges %s', async (name, code, words) => {
+  const { exitCode, stdout } = await runCli(['probe', '--from-fio', pathOf(name), '--details']);
+  expect(stdout.replace(/\s+/g, ' ')).toMatch(words);
+  expect(stdout).not.toMatch(/NaN|null|undefined/);
+  expect(exitCode).toBe(code);
+});
+
+describe.each([
+  ['text and JSON', (both: string) => both],
+  ['text', (both: string) => both.replace(JSON_PART, '')],
+  ['JSON', (both: string) => JSON_PART.exec(both)![0]],
+])('real %s', (_, part) => {
+  it.each(['buffered', 'sync', 'dsync', 'aio', 'lat', 'list'])('%s passes a limit that the disk meets', (name) => {
+    expect(judged(part(read(`real-${name}.txt`)), 400).verdict).toBe('pass');
+  });
+
+  it.each(['sync', 'dsync', 'aio', 'lat'])('%s does not pass with the time of its writes', (name) => {
+    expect(judged(part(read(`real-${name}.txt`))).verdict).not.toBe('pass');
+  });
+});
+
+describe('writes that wait', () => {
+  const direct = read('direct.txt');
+  const [writes = '', syncs = ''] = direct.split(/(?= {2}fsync\/)/);
+  const scaled = (text: string, factor: number): string =>
+    text.replace(/(?<=\[ *|(?:min|max|avg|stdev)=)[\d.]+/g, (us) => `${Math.round(Number(us) * factor)}`);
+
+  it.each([
+    ['on a quick disk', scaled(writes, 0.2) + syncs, ['pass', 'fio-writes-wait']],
+    ['and leave nothing to the syncs', scaled(writes, 0.2) + scaled(syncs, 0.02), ['pass', 'fio-writes-wait']],
+    [
+      'only for a large copy in memory',
+      scaled(writes, 0.2).replace('1071kB/s', '1071MB/s') + scaled(syncs, 0.02),
+      ['inconclusive', 'fio-in-memory', 'fio-writes-wait'],
+    ],
+    [
+      'within the limit, but not with their syncs',
+      scaled(writes, 0.4) + scaled(syncs, 8),
+      ['inconclusive', 'fio-slow-writes', 'fio-writes-wait'],
+    ],
+    ['without their percentiles', writes.replace(/ +clat perc[^]*/, '') + syncs, ['inconclusive', 'fio-slow-writes']],
+    ['in a part that was left out', `$ fio --sync=dsync --fdatasync=1\n${syncs}`, ['inconclusive', 'fio-slow-writes']],
+    ['once for a second', scaled(writes, 0.01).replace(/max=\d+/g, 'max=1000.2k') + syncs, ['fail', 'fio-stall']],
+  ])('%s', (_, text, expected) => expect(outcome(text)).toEqual(expected));
+
+  it('are not taken from the reads', () => {
+    const reads = writes.slice(writes.indexOf('  write:')).replace('write:', 'read:');
+    expect(outcome(scaled(writes, 0.01).replace('  write:', `${reads}  write:`) + syncs)).toEqual(['pass']);
+  });
+
+  it('do not pass in JSON that has no time of them', () => {
+    const unbuffered = read('3.7.json').replace('"rw"', '"direct": "1", "rw"');
+    expect(outcome(unbuffered)).toEqual(['inconclusive', 'fio-slow-writes']);
+    expect(outcome(unbuffered.replace('"direct": "1"', '"direct": "0"'))).toEqual(['pass']);
+  });
+});
+
+describe('a shortened output', () => {
+  it('has only the figures of the file', () => {
+    const { walFsyncMs, fio } = judged(read('shortened.txt'));
+    expect(walFsyncMs).toMatchObject({ p50: null, p90: null, p99: 6.259, max: 14.21, isCountUnknown: true });
+    expect(fio).toBeUndefined();
+  });
+
+  it('can be one row of percentiles', () => {
+    const row = (ms: number): string =>
+      `sync percentiles (msec):\n[...]\n| 95.00th=[${ms - 1}], 99.00th=[${ms}], 99.90th=[70], 99.95th=[80]`;
+    expect(judged(row(4))).toMatchObject({ verdict: 'inconclusive', walFsyncMs: { p99: 4, max: null } });
+    expect(judged(row(40)).verdict).toBe('fail');
+  });
+});
+
+it('refuses more jobs than the limit', () => {
+  expect(() => parseFioOutput(read('shortened.txt').repeat(1_001), 'f')).toThrow('f is over the limit of 1,000 jobs');
+});

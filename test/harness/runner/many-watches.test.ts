@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { assertWatchesFit } from '../../../src/harness/runner/index.ts';
+import type { Profile } from '../../../src/harness/workload/index.ts';
+
+const HEAP_BYTES = 512 * 2 ** 20;
+const withWatches = (...counts: number[]): Profile =>
+  ({ name: 'many', watches: counts.map((count) => ({ count })) }) as unknown as Profile;
+
+it('refuses watches that the heap cannot hold, and says how to raise it', () => {
+  expect(() => assertWatchesFit(withWatches(20_000), HEAP_BYTES)).not.toThrow();
+  expect(() => assertWatchesFit(withWatches(250_000, 250_000), HEAP_BYTES)).toThrow(
+    /500,000 watches of many .*--max-old-space-size=\d+/,
+  );
+});
