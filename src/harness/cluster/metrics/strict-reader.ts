@@ -77,12 +77,12 @@ export class StrictReader {
     // A time stamp has 13 digits. Other digits after a space are the rest of the number.
     const written = /^ (\S+)(?: \d{13})?$/.exec(text.slice(series.length))?.[1];
     if (written === undefined || !Number.isFinite(value)) return 'this line is not a name and a number';
-    if (WHOLE.test(name) && (!Number.isInteger(value) || /^[1-9]\d{0,2}\.000$|e[+-]\d$/.test(written)))
+    if (WHOLE.test(name) && (!Number.isInteger(value) || /^[1-9]\d{0,2}\.000$|e\+[01]$/.test(written)))
       return 'this count is cut, or not a whole number';
     if (name.endsWith('_bucket') && !/^(?:\+?Inf|\d+(?:\.\d+)?(?:e[+-]?\d+)?)$/.test(labels['le'] ?? ''))
       return 'this bucket has no number in its label le';
     const needed = this.used.neededLabels?.[name];
-    return needed === undefined || labels[needed] ? undefined : `this line has no label ${needed}`;
+    return needed === undefined || needed in labels ? undefined : `this line has no label ${needed}`;
   }
 
   private damaged(why: string, line: string): Error {
