@@ -128,8 +128,10 @@ function obstacleOf(
       text: 'The syncs stayed in memory. Run fio with --directory on the disk for etcd, without --direct and --sync.',
     };
   }
-  if (job.samples === undefined) return { code: 'fio-no-count', text: 'The count of samples is missing. Give all that fio printed.' };
-  if (syncs.maxMs === undefined) return { code: 'fio-no-maximum', text: 'The maximum is missing. Give all that fio printed.' };
+  if (job.samples === undefined)
+    return { code: 'fio-no-count', text: 'The count of samples is missing. Give all that fio printed.' };
+  if (syncs.maxMs === undefined)
+    return { code: 'fio-no-maximum', text: 'The maximum is missing. Give all that fio printed.' };
   if (ofP99 === 'pass') return undefined;
   if (ofSyncs.high === Infinity) return { code: 'fio-few-samples', text: 'Run fio with a larger --size.' };
   if (ofSyncs.high < budget.p99Ms)

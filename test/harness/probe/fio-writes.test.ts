@@ -1,4 +1,4 @@
-/** fio 3.33 printed the files `fio-real-*`, as text and JSON, on a busy disk. The other files were written in its format. */
+/** fio 3.33 printed the files `fio-real-*`, as text and JSON, most of them on a busy disk. The other files were written in its format. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -39,6 +39,10 @@ describe.each([
 ])('real %s', (_, part) => {
   it.each(['buffered', 'sync', 'dsync', 'aio', 'lat', 'list'])('%s passes a limit that the disk meets', (name) => {
     expect(judged(part(read(`real-${name}.txt`)), 400).verdict).toBe('pass');
+  });
+
+  it.each(['healthy', 'healthy-direct'])('%s passes', (name) => {
+    expect(judged(part(read(`real-${name}.txt`))).verdict).toBe('pass');
   });
 
   it.each(['sync', 'dsync', 'aio', 'lat'])('%s does not pass with the time of its writes', (name) => {
