@@ -67,7 +67,7 @@ runs:
           0) echo 'verdict=pass' >> "$GITHUB_OUTPUT" ;;
           3)
             echo 'verdict=inconclusive' >> "$GITHUB_OUTPUT"
-            echo '::warning title=etcdmark gate::Cannot tell whether the candidate is worse. The job summary says what would decide.'
+            echo '::warning title=etcdmark gate::Inconclusive: the candidate may be worse. The job summary says what would decide.'
             code=0
             ;;
           99)

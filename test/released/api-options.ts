@@ -12,7 +12,9 @@ export type Unchanged = [
   None<Changed<RunOptions, api.RunOptions>>,
   None<Changed<AssessOptions, api.AssessOptions>>,
   None<Changed<GateOptions, api.GateOptions>>,
-  None<Changed<PlanOptions, api.PlanOptions>>,
+  None<Changed<Omit<PlanOptions, 'disk'>, api.PlanOptions>>,
+  // It also takes probes.
+  None<Exclude<PlanOptions['disk'], api.PlanOptions['disk']>>,
   None<Changed<DiagnoseOptions, api.DiagnoseOptions>>,
   None<Changed<ClusterOptions, api.ClusterOptions>>,
 ];

@@ -44,6 +44,8 @@ export function typedTexts(table: OptionTable, argv: readonly string[], command:
     if (argv.some((word) => /^--[\w-]*user(=|$)/.test(word))) {
       throw new UsageError('unexpected argument: write --user NAME:PASSWORD, in quotes if it has a space');
     }
+    if (argv.some((word) => /^--[\w-]*header(=|$)/.test(word)))
+      throw new UsageError('unexpected argument: write --prometheus-header NAME=VALUE, in quotes if it has a space');
     throw new UsageError(`unexpected argument '${positionals[0]}': see etcdmark ${command} --help`);
   }
   return texts;

@@ -2,7 +2,14 @@
 import { z } from 'zod';
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { formatShare } from '../results/run/index.ts';
-import { defaultEffectOf, knownMetric, METRIC_NAMES, metricOf, type MetricName, type Rule } from '../judge/gate/metrics.ts';
+import {
+  defaultEffectOf,
+  knownMetric,
+  METRIC_NAMES,
+  metricOf,
+  type MetricName,
+  type Rule,
+} from '../judge/gate/metrics.ts';
 import { dryRun, PercentSchema, type Profile } from '../workload/index.ts';
 
 const ShareSchema = PercentSchema.refine((share) => share > 0, 'a share must be above 0%');
@@ -40,7 +47,12 @@ const AcceptedSchema = z.strictObject({
 });
 
 /** `data` is a parsed YAML document, and `file` names it in errors. */
-export function parseRules(data: unknown, file: string, names: readonly MetricName[] = METRIC_NAMES, hasBackup = false): Rule[] {
+export function parseRules(
+  data: unknown,
+  file: string,
+  names: readonly MetricName[] = METRIC_NAMES,
+  hasBackup = false,
+): Rule[] {
   const { metrics } = parse(RulesSchema, data, file);
   return names.flatMap((metric) => {
     const { smallestEffect = defaultEffectOf(metric, hasBackup), action = metricOf(metric).action } =

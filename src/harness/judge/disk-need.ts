@@ -66,7 +66,7 @@ export function diskNeed(load: DiskLoad): DiskNeed {
   const share = rewritingShare(load);
   const { iops, mibPerS } = fastest([
     // A sync of the WAL may wait behind a whole commit.
-    speedFor([...inBurst, RESERVE_PAGES], WAIT_SHARE.wal * walFsyncHealthyP99.value),
+    speedFor(inBurst, WAIT_SHARE.wal * walFsyncHealthyP99.value, RESERVE_PAGES),
     share >= WELL_WITHIN_SHARE * SLOW_SHARE && speedFor(inCompaction, WAIT_SHARE.commit * backendCommitP99.value),
   ]);
   const minimum = fastest([
@@ -94,9 +94,9 @@ function burstOf(load: DiskLoad, figure: keyof typeof ROLLOUT): number {
 }
 
 /** To write these runs of pages and sync them in this time. */
-function speedFor(runs: readonly number[], limitMs: number): Speed {
+function speedFor(runs: readonly number[], limitMs: number, morePages = 0): Speed {
   const limitS = limitMs / 1000;
-  return { iops: (runs.length + DEVICE_WRITES_PER_SYNC) / limitS, mibPerS: (sum(runs) * PAGE_BYTES) / MIB / limitS };
+  return { iops: (runs.length + DEVICE_WRITES_PER_SYNC) / limitS, mibPerS: ((sum(runs) + morePages) * PAGE_BYTES) / MIB / limitS };
 }
 
 function withWal({ iops, mibPerS }: Speed, writesPerS: number, walBytesPerS: number): Speed {

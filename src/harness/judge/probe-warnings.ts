@@ -4,6 +4,7 @@
  */
 import { formatBytes, formatMs, formatNumber, formatShare } from '../results/run/index.ts';
 import type { Probe, Verdict, Volume, Warning } from '../results/run/index.ts';
+import { FIO_OBSTACLES } from './fio.ts';
 import { applyRules, type Rule } from './rule.ts';
 import { judgeStalls } from './stalls.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
@@ -331,7 +332,8 @@ export function rulesOut(code: string, verdict: Verdict): boolean {
 
 /** Why a warning left the probe without a verdict, in short. */
 export function obstacleOf({ warnings }: Probe): string | undefined {
-  return ruleOf(warnings.find(({ rulesOutVerdict }) => rulesOutVerdict)?.code)?.forbids?.because;
+  const code = warnings.find(({ rulesOutVerdict }) => rulesOutVerdict)?.code;
+  return ruleOf(code)?.forbids?.because ?? Object.entries(FIO_OBSTACLES).find(([known]) => known === code)?.[1];
 }
 
 /** Why the warnings rule out this verdict, in short; undefined if they do not. */

@@ -26,12 +26,7 @@ import { commandText, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { memberBytes } from './load-checks.ts';
 import { option, measuredSeconds, seed, text, toggle, type Values } from './options.ts';
-import {
-  assertStartable,
-  forStartedMembers,
-  withSnapshot,
-  type WithBackup,
-} from './started-members.ts';
+import { assertStartable, forStartedMembers, withSnapshot, type WithBackup } from './started-members.ts';
 import { MEMBER_OPTIONS, memberSpec } from './target-options.ts';
 import { profilesOf, statedCluster, withDefaults, without } from './your-cluster.ts';
 

@@ -24,7 +24,8 @@ export function forStartedMembers<Arguments extends MemberArguments>(
   const isSizeTyped = given.databaseBytes !== undefined && !presetFlags.includes('--database-size');
   let args = isSizeTyped && presetFlags.includes('--snapshot') ? { ...given, snapshot: undefined } : given;
   if (args.snapshot !== undefined) {
-    const refusal = '--database-size and --snapshot cannot be combined: remove --database-size, because the backup has its own size';
+    const refusal =
+      '--database-size and --snapshot cannot be combined: remove --database-size, because the backup has its own size';
     args = without(args, ['databaseBytes'], context, () => refusal);
   }
   if (!args.linkRttMs) return args;

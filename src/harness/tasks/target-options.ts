@@ -193,7 +193,8 @@ export async function peerFacts(
   if (peerRttMs !== undefined && addresses.length > 0) {
     throw new UsageError('--peer-rtt-ms and --peer cannot be combined: remove one of them');
   }
-  if (linkRttMs && addresses.length > 0) throw new UsageError('--link-rtt-ms and --peer cannot be combined: remove one of them');
+  if (linkRttMs && addresses.length > 0)
+    throw new UsageError('--link-rtt-ms and --peer cannot be combined: remove one of them');
   if (linkRttMs) return { peerRtt: { meanMs: linkRttMs, source: 'flag' } };
   if (peerRttMs !== undefined) return { peerRtt: { meanMs: peerRttMs, source: 'flag' } };
   if (addresses.length === 0) return {};

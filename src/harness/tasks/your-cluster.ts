@@ -90,7 +90,8 @@ function parametersFor(
   }
   const known = names.flatMap(parameterNames);
   const others = set.flatMap(([name]) => (known.includes(name) ? [] : name));
-  if (others.length > 0) progress.note(`--set ${others.join(', ')} is left out: ${names.join(', ')} has no such parameter.`);
+  if (others.length > 0)
+    progress.note(`--set ${others.join(', ')} is left out: ${names.join(', ')} has no such parameter.`);
   return Object.fromEntries(set.filter(([name]) => known.includes(name)));
 }
 

@@ -89,7 +89,7 @@ describe('report', () => {
     expect(links).toHaveLength(names.length);
     for (const link of links) expect(existsSync(join(folder, link))).toBe(true);
     const { stdout } = await runCli(['report', assessed, '--format', 'text']);
-    expect(stdout).toMatch(/^✓ Yes\. 99% of synced writes take under .*\n✓ The target handled all 2 loads\./);
+    expect(stdout).toMatch(/^✓ \/var\/lib\/etcd is good for etcd\n[^]*✓ ci-200-jobs .*\n +✓ event-flood /);
     expect(JSON.parse((await runCli(['report', assessed, '--json'])).stdout)).toMatchObject({ kind: 'assessment' });
 
     const history = join(folder, 'history');
@@ -100,7 +100,7 @@ describe('report', () => {
 
   it('prints the Run as JSON', async () => {
     const { stdout } = await runCli(['report', stored, '--json']);
-    expect(parseRun(stdout, 'stdout')).toEqual(buildRun());
+    expect(parseRun(stdout, 'stdout')).toEqual({ ...buildRun(), reason: 'ok', text: expect.stringContaining('handled') as string });
   });
 
   it('never replaces a file and never follows a link', async () => {
@@ -124,7 +124,7 @@ describe('report', () => {
       return file;
     });
     const { stdout } = await runCli(['report', a!, b!]);
-    expect(stdout).toContain('2 of 2 disks passed.');
+    expect(stdout).toContain('2 of 2 pass');
     expect(JSON.parse((await runCli(['report', a!, b!, '--json'])).stdout)).toMatchObject({ kind: 'probes' });
     const both = join(folder, 'both.json');
     writeFileSync(both, (await runCli(['report', a!, b!, '--json'])).stdout);

@@ -38,7 +38,7 @@ describe('a plan', () => {
       leastWriteMs: expect.closeTo(42, -0.6) as number,
     });
     const { stdout } = await runCli(['plan', '--disk=gp3'], { env: DESCRIBED });
-    expect(stdout.replace(/\s+/g, ' ')).toMatch(/holds for 300 nodes, a database of 3.73 GiB\. .* at least 4\d/);
+    expect(stdout.replace(/\s+/g, ' ')).toMatch(/Cluster 300 nodes, .* at least 4\d.* Database about 3.73 GiB/);
   });
 
   it('lets a stated database grow with the cluster', async () => {

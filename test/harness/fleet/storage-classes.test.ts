@@ -233,7 +233,7 @@ describe('measuring classes', () => {
     });
     const text = await render(parseResult(JSON.stringify(fleet), 'result'), 'markdown');
     for (const part of [
-      'Use fast. Do not use slow. Cannot tell about csi and nope.',
+      'Use fast. Do not use slow. Inconclusive: csi and nope.',
       'use one of fast',
       'has made no volume',
     ])

@@ -17,8 +17,8 @@ const at = (t: number, cpuDeniedPercent: number): MemberSample => ({ t, member: 
 
 it.each([
   [89, 29, undefined],
-  [90, 0, 'Member m1 used 90% of its processors'],
-  [0, 30, 'Member m1 waited for a processor 30% of the time'],
+  [90, 0, 'Member m1 used 90% of its CPUs'],
+  [0, 30, 'Member m1 waited for a CPU 30% of the time'],
 ])('a member that runs %i and waits %i percent of the time is short of CPU: %s', (ran, waited, text) => {
   const samples = [...idle, ...cpuSamples('m1', [ran, waited])];
   expect(cpuShortage(loaded({ samples }), DEFAULT_THRESHOLDS)?.text).toBe(text);

@@ -23,12 +23,12 @@ const limited = (iops: number, mibPerS: number): DiskModel => ({
 
 it.each([
   // A commit of the rollout is 9 runs of pages and 2.13 writes for its sync: with the reserve in 4.5 ms, or in 100 ms beside 120 syncs.
-  [{}, { burstWritesPerS: 120, iops: 2700, mibPerS: 75, sizeBytes: 10 * GIB, minimum: { iops: 400, mibPerS: 5 } }],
-  [{ pods: 1500 }, { burstWritesPerS: 420, iops: 6100, minimum: { iops: 1200 } }],
+  [{}, { burstWritesPerS: 120, iops: 2500, mibPerS: 75, sizeBytes: 10 * GIB, minimum: { iops: 400, mibPerS: 5 } }],
+  [{ pods: 1500 }, { burstWritesPerS: 420, iops: 5900, minimum: { iops: 1200 } }],
   [{ pods: 150_000 }, { burstWritesPerS: 420 }],
   [{ writesPerS: 2000, burstFactor: 3 }, { burstWritesPerS: 6000 }],
   // 20, 21, 31 and 32 of some 3,100 commits rewrite 150 leaves.
-  [{ writesPerS: 31, databaseBytes: 2e8 }, { iops: 2700 }],
+  [{ writesPerS: 31, databaseBytes: 2e8 }, { iops: 2500 }],
   [
     { writesPerS: 32, databaseBytes: 2e8 },
     { iops: 15_300, minimum: { iops: 500 } },
@@ -37,7 +37,7 @@ it.each([
     { writesPerS: 50, databaseBytes: 2e8 },
     { iops: 15_300, mibPerS: 150, minimum: { iops: 2600, mibPerS: 25 } },
   ],
-  [{ writesPerS: 50, databaseBytes: 5e7 }, { iops: 2700 }],
+  [{ writesPerS: 50, databaseBytes: 5e7 }, { iops: 2500 }],
   [{ databaseBytes: 0.9e9 }, { mibPerS: 90 }],
   [{ databaseBytes: 6e9 }, { mibPerS: 195, minimum: { mibPerS: 5 } }],
   [{ quotaBytes: 8 * GIB }, { sizeBytes: 30 * GIB, minimum: { sizeBytes: 16 * GIB + 384e6 } }],

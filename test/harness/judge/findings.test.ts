@@ -31,7 +31,7 @@ describe('findings', () => {
   });
 
   it('say that the bundled cluster is not etcd', () => {
-    expect(finding(bundled, 'bundled-target')?.text).toMatch(/Rates, latencies, processor and memory use are not/);
+    expect(finding(bundled, 'bundled-target')?.text).toMatch(/Rates, latencies, CPU and memory use are not/);
     expect(finding(remote, 'bundled-target')).toBeUndefined();
   });
 

@@ -116,7 +116,7 @@ describe('judge', () => {
         },
       },
       'inconclusive',
-      /below 10 ms\)\. Member m1 waited for a processor 40% of the time, so the disk may be fast enough\.$/,
+      /below 10 ms\)\. Member m1 waited for a CPU 40% of the time, so the disk may be fast enough\.$/,
     ],
     [
       'slow backend commits',
@@ -202,7 +202,7 @@ describe('judge', () => {
     const judgement = judge(busy(100));
     expect(judgement.verdict).toBe('inconclusive');
     expect(judgement.headline).toMatch(
-      /below .*\)\. Other programs kept the processors busy, so m1 spent 80% of its working time waiting/,
+      /below .*\)\. Other programs kept the CPUs busy, so m1 spent 80% of its working time waiting/,
     );
     // Then the processors were busy with the run itself.
     expect(judge(busy(10_000)).verdict).toBe('fail');

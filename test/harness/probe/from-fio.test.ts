@@ -17,14 +17,14 @@ const judged = (text: string): Probe[] => judgeFioJobs(parseFioOutput(text, 'out
 const verdicts = (text: string): string[] => judged(text).map(({ verdict }) => verdict);
 
 it.each([
-  ['two-jobs.json', 99, /ssd\): Yes.* 2.87 ms.*hdd\): No.* 205 ms/],
+  ['two-jobs.json', 99, /✓ \S+ job 1 \(ssd\).* 2.87 ms.*✗ \S+ job 2 \(hdd\).* 205 ms/],
   ['in-memory.json', 3, /no disk syncs so fast/],
   ['job-failed.json', 3, /error 28 \(no space left\)/],
   ['near-limit.json', 3, /too close to the limit.* 9.2 ms/],
-  ['3.7.json', 0, /5.41 ms.*10,029 samples/],
-  ['etcd-perf.txt', 0, /5.41 ms.*watched for 21.7 s/],
-  ['text-msec.txt', 99, /p99 of 43 ms.*2.05 s/],
-  ['text-block-only.txt', 3, /number of samples is unknown.*2.38 ms, within the limit/],
+  ['3.7.json', 0, /is good for etcd.* 5.41 ms/],
+  ['etcd-perf.txt', 0, /5.41 ms.*fio ran for 22 s/],
+  ['text-msec.txt', 99, /p99 43 ms.*2.05 s/],
+  ['text-block-only.txt', 3, /number of samples is unknown.*2.38 ms limit 10 ms/],
 ])('judges %s', async (name, code, words) => {
   const { exitCode, stdout } = await runCli(['probe', '--from-fio', pathOf(name)]);
   expect(stdout.replace(/\s+/g, ' ')).toMatch(words);
@@ -34,7 +34,7 @@ it.each([
 it('reads standard input', async () => {
   const argv = [fileURLToPath(compiledEntry('main.js')), 'probe', '--from-fio', '-'];
   const { stdout } = await execa(process.execPath, argv, { input: read('3.7.json') });
-  expect(stdout).toContain('standard input: Yes');
+  expect(stdout).toContain('standard input is good for etcd');
 });
 
 it('reads the same from the text and the JSON of one job', () => {

@@ -186,7 +186,7 @@ describe('the highest rate within the budget', () => {
     const result = await probe({ recipe: 'ladder', durationS: 2 }, { runner: simulatedRunner(() => 1) });
     expect(result).toMatchObject({ verdict: 'inconclusive', maxRateWithinBudgetPerS: null });
     expect(probeHeadline(result)).toBe(
-      'Cannot tell how many synced writes per second stay within the 10 ms budget. At 50/s, 99% of them took under 1.01 ms.',
+      'It is inconclusive how many synced writes per second stay within the 10 ms budget. At 50/s, 99% of them took under 1.01 ms.',
     );
     // Without a slow sync, 299 samples show with 95 % confidence that at most 1 % are slow. There are eight steps.
     expect(result.secondsToDecide).toBeGreaterThanOrEqual((8 * 299) / 50);

@@ -146,7 +146,7 @@ describe('the verdict of a probe in its model', () => {
       /commits/,
     ],
     ['a folder in memory', { warnings: [{ code: 'memory', text: '' }] }, 'inconclusive', /in memory/],
-    ['too few syncs', { verdict: 'inconclusive', p99IntervalMs: null }, 'inconclusive', /could not tell/],
+    ['too few syncs', { verdict: 'inconclusive', p99IntervalMs: null }, 'inconclusive', /was inconclusive/],
   ])('reaches a plan: %s', (_, more, verdict, text) => {
     const judged = judgeModel(saved(more));
     expect(judged.verdict).toBe(verdict);

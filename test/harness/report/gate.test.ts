@@ -39,7 +39,7 @@ const PLAIN = { color: false, width: 100 };
 describe('the result of a gate', () => {
   it('has the verdict first, then one row for each metric with what to do', async () => {
     const markdown = await markdownOf(documentOf(pairsOf(40, 1.2)));
-    expect(markdown).toMatch(/^## ✗ Fail: The candidate is worse than the baseline: CPU time per write \+19.4%\.\n/);
+    expect(markdown).toMatch(/^## ✗ Fail: The candidate is worse than the baseline\.\n/);
     expect(markdown).toMatch(
       /\| ✗ CPU time per write \|.*\+19.4%[^]*Find the cause, or accept it with --accepted accepted\.yaml \(for cpuMsPerWrite\)/,
     );
@@ -54,7 +54,7 @@ describe('the result of a gate', () => {
 
   it('asks for more time if nothing can be decided', async () => {
     const text = await render(documentOf(pairsOf(2, 1)), 'text', PLAIN);
-    expect(text).toMatch(/^\? INCONCLUSIVE {2}Cannot tell whether the candidate is worse/);
+    expect(text).toMatch(/^\? INCONCLUSIVE {2}The candidate may be worse/);
     expect(text).toContain('Measure longer: --time-budget 20m');
     expect(text).toContain('nothing');
   });

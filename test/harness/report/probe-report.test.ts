@@ -71,7 +71,7 @@ describe('the page about a probe', () => {
   it('ranks several disks and links to each', async () => {
     const bad = buildProbe({ medianMs: 30, changes: { path: '/mnt/bad', verdict: 'fail', band: 'degraded' } });
     const page = await pageOf(probesOf([bad, wal]));
-    expect(page).toContain('1 of 2 disks passed.');
+    expect(page).toContain('1 of 2 passes');
     expect(page.indexOf(`<b>${wal.path}:</b>`)).toBeLessThan(page.indexOf('<b>/mnt/bad:</b>'));
     expect(page).toContain('href="#p2-top"');
     expect(page).toContain('id="p2-top"');
@@ -192,8 +192,8 @@ describe('the ranking of several disks', () => {
     const slow = probe('/etcd', 30, { verdict: 'fail', environment: { ...environment, hostName: 'a' } });
     const fast = probe('/etcd', 1, { environment: { ...environment, hostName: 'b' } });
     const text = await render(probesOf([slow, fast]), 'text');
-    expect(text.split('\n')[0]).toBe('✗ 1 of 2 disks passed. /etcd (b, sda) is the best.');
-    expect(text).toContain('✗ /etcd (a, sda): No.');
+    expect(text.split('\n')[0]).toBe('Use /etcd (b, sda): 1 of 2 passes');
+    expect(text).toMatch(/✗ \/etcd \(a, sda\) +WAL fsync p99/);
   });
 
   it('is by verdict, then by p99', () => {
@@ -204,9 +204,9 @@ describe('the ranking of several disks', () => {
     const [answer, answers = '', table = ''] = (await render(probesOf(probes), 'text', { width: 110 }))
       .trimEnd()
       .split('\n\n');
-    expect(answer).toBe('✗ 2 of 4 disks passed. /best is the best.');
+    expect(answer).toBe('Use /best: 2 of 4 pass, and it is the fastest');
     expect(answers).toMatch(
-      /\n +✓ \/best: Yes\..*\n +✓ \/good: Yes\..*\n +\? \/\?: Cannot tell, .*\n +✗ \/slow: No\..*$/,
+      /^ +✓ \/best .*\n +✓ \/good .*\n +\? \/\? .*\n +✗ \/slow .*$/,
     );
     const lines = table.split('\n');
     expect(lines.length).toBe(5);

@@ -113,7 +113,7 @@ describe('the terminal', () => {
   it('gets one line for each load, which does not depend on the disk probe', () => {
     const disk = buildProbe({ changes: { verdict: 'inconclusive' } });
     expect(loadLine({ ...run, disk, verdict: 'inconclusive' })).toMatch(
-      /^✓ The target handled the load of \S+: 99% of requests took under [\d.]+ ms\.$/,
+      /^✓ \S+: 99% of requests took under [\d.]+ ms$/,
     );
   });
 });

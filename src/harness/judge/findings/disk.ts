@@ -102,7 +102,9 @@ export const DISK_RULES: readonly FindingRule[] = [
       );
       if (shared === undefined || run.disk?.verdict === 'fail' || missed?.metric === DISK_METRICS.stall)
         return undefined;
-      return missed && { text: `${shared}.`, because: [missed.evidence], next: `Run this again with ${aloneFlags(run)}.` };
+      return (
+        missed && { text: `${shared}.`, because: [missed.evidence], next: `Run this again with ${aloneFlags(run)}.` }
+      );
     },
   },
   {

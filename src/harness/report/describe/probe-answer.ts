@@ -23,11 +23,16 @@ export function budgetOf({ budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.valu
   return budgetMs;
 }
 
+function samplesText(probe: Probe): string {
+  const { count, isCountUnknown } = judgedLatency(probe);
+  return isCountUnknown === true ? 'an unknown number of samples' : countOf(count, 'sample');
+}
+
 /** `PASS  /var/lib/etcd: Yes. 99% of synced writes take under 1.2 ms; etcd allows 10 ms. WAL fsync p99 1.2 ms (…); sda, ext4, ssd`. */
 export function probeVerdictLine(probe: Probe): string {
   const { volume, recipe, maxRateWithinBudgetPerS: maxRatePerS } = probe;
   const latency = judgedLatency(probe);
-  const details = [intervalText(probe), countOf(latency.count, 'sample')].join(', ');
+  const details = [intervalText(probe), samplesText(probe)].join(', ');
   const parts = [
     `${probe.verdict.toUpperCase()}  ${probe.path}: ${probeHeadline(probe)} ${judgedName(probe)} p99 ${orDash(latency, 'p99')} (${details})`,
     `${volume.device ?? 'no device'}, ${volume.filesystem ?? 'unknown filesystem'}, ${volume.class ?? 'unknown class'}`,
@@ -174,7 +179,7 @@ export function probeReasons(probe: Probe): ProbeReason[] {
   const reasons: ProbeReason[] = [
     {
       verdict,
-      text: `${interval} (${countOf(count, 'sample')}${effective}). The limit is ${formatMs(budgetOf(probe))}.`,
+      text: `${interval} (${samplesText(probe)}${effective}). The limit is ${formatMs(budgetOf(probe))}.`,
     },
   ];
   if (budget !== undefined) {

@@ -54,7 +54,7 @@ function samplesAboveP999({ count }: Latency): string {
 function latencyTable(probe: Probe, latencies: readonly { label: string; latency: Latency }[]): Blocks {
   const rows = latencies.map(({ label, latency }) => [
     label,
-    formatCount(latency.count),
+    latency.isCountUnknown === true ? '–' : formatCount(latency.count),
     ...percentiles(latency, 'p50', 'p90', 'p99', 'p999', 'max'),
   ]);
   if (probe.fio !== undefined && probe.recipe !== 'fio') {

@@ -3,7 +3,7 @@ import { seededRandom, type Random } from '../../../../src/common/base/random.ts
 import { decide, dueLook, LOOKS, openMetrics, selfTestVerdict } from '../../../../src/harness/judge/gate/decide.ts';
 import type { MetricResult, Pair } from '../../../../src/harness/judge/gate/document.ts';
 import { defaultRules, type Rule } from '../../../../src/harness/judge/gate/metrics.ts';
-import { nextStep } from '../../../../src/harness/judge/gate/next-step.ts';
+import { nextSteps } from '../../../../src/harness/judge/gate/next-step.ts';
 
 const LAST = LOOKS.length - 1;
 const FIGURES = { syncsPerWrite: 1, cpuMsPerWrite: 0.4, writeP50Ms: 0.5, maxRatePerS: 20_000 } as const;
@@ -85,7 +85,7 @@ describe('decide', () => {
     const { verdict, results, disk } = decide(pairsOf(100, change), defaultRules(), LAST);
     expect(verdict).toBe('inconclusive');
     expect(disk).toMatchObject({ verdict: 'inconclusive', text: 'The disk moved: a sync took 211 µs to 290 µs.' });
-    expect(resultOf(results, 'writeP50Ms').text).toContain('cannot tell. The disk moved');
+    expect(resultOf(results, 'writeP50Ms').text).toContain('inconclusive. The disk moved');
   });
 
   it('decides although the disk moves, because both sides use it in turns', () => {
@@ -237,6 +237,7 @@ it.each<[Partial<MetricResult>, RegExp]>([
     smallestEffect: 0.1,
     ...changes,
   };
-  expect(nextStep(result, { verdict: 'inconclusive', durationS: 300 })).toMatch(step);
-  expect(nextStep(result, { verdict: 'fail', durationS: 300 })).toMatch(result.verdict === 'fail' ? step : /^$/);
+  const after = (verdict: 'fail' | 'inconclusive'): string => nextSteps({ verdict, durationS: 300, results: [result] }).join();
+  expect(after('inconclusive')).toMatch(step);
+  expect(after('fail')).toMatch(result.verdict === 'fail' ? step : /^$/);
 });
