@@ -5,7 +5,7 @@ import type { MemberSample } from '../judge/diagnosis/timeline.ts';
 
 export function sampleBetween(before: Reading, after: Reading): Omit<MemberSample, 'member' | 't' | 'answerMs'> {
   const change = changeBetween(before, after);
-  const { values, walFsync, backendCommit, range, peers = {} } = change;
+  const { values, walFsync, backendCommit, range, calls, peers = {} } = change;
   const reported = definedOf({
     isRestarted: change.isRestarted || undefined,
     isLeader: values.isLeader === undefined ? undefined : values.isLeader === 1,
@@ -29,6 +29,7 @@ export function sampleBetween(before: Reading, after: Reading): Omit<MemberSampl
     syncs: walFsync,
     commits: backendCommit,
     rangeTimes: range,
+    callTimes: calls && mapDefined(calls, (times) => (times.count > 0 ? times : undefined)),
     roundTrips: mapDefined(peers, ({ peerRtt }) => (peerRtt?.count ? peerRtt : undefined)),
     heardBytes: mapDefined(peers, (peer) => peer.values.peerReceivedBytes),
   });

@@ -127,6 +127,6 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
       prometheusTokenFile: join(folder, 'token'),
     };
     const { text } = await offline(options).finally(() => proxy.close());
-    expect(text).toBe('Cannot tell: Prometheus warns: a store is down');
+    expect(text).toBe('Inconclusive: Prometheus warns: a store is down');
   });
 });

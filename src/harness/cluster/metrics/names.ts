@@ -39,6 +39,8 @@ export const HISTOGRAMS = {
   apply: 'etcd_server_apply_duration_seconds',
   peerRtt: 'etcd_network_peer_round_trip_time_seconds',
   range: 'etcd_server_range_duration_seconds',
+  /** Only with `--metrics extensive`. It has a series for each method, also for streams. */
+  call: 'grpc_server_handling_seconds',
 } as const;
 
 /** Its label `server_id` is the id of the member. */

@@ -9,6 +9,8 @@ export interface Figures extends Readonly<Partial<Record<HistogramName, Buckets 
   readonly values: Readonly<Partial<Record<ValueName, number>>>;
   /** The part that is about one other member, by its id in hexadecimal. */
   readonly peers?: Readonly<Record<string, Figures>>;
+  /** The times of the unary gRPC methods that were called. */
+  readonly calls?: Readonly<Record<string, Buckets>>;
 }
 
 export interface Reading extends Figures {
@@ -22,7 +24,20 @@ export interface Reading extends Figures {
 export function readingOf(member: string, atMs: number, text: string): Reading {
   const metrics = parseMetrics(text);
   const peers = [...byLabel(metrics, 'To', 'From')].map(([id, part]) => [id, figuresOf(part)] as const);
-  return { member, atMs, ...figuresOf(metrics), peers: Object.fromEntries(peers) };
+  return { member, atMs, ...figuresOf(metrics), peers: Object.fromEntries(peers), ...callsOf(metrics) };
+}
+
+/** A stream lasts as long as its client wants. Pasted lines can lack the label `grpc_type`. */
+const STREAMS = /^(?:Watch|LeaseKeepAlive|Snapshot|Observe|\w+Stream)$/;
+
+function callsOf(metrics: Metrics): Pick<Figures, 'calls'> {
+  const own = new Map([...metrics].filter(([name]) => name.startsWith(HISTOGRAMS.call)));
+  const calls = [...byLabel(own, 'grpc_method')].flatMap(([method, part]) => {
+    const isStream = STREAMS.test(method) || [...byLabel(part, 'grpc_type').keys()].some((type) => type !== 'unary');
+    const times = bucketsOf(part, HISTOGRAMS.call);
+    return isStream || !times?.count || !/^\w{1,64}$/.test(method) ? [] : [[method, times] as const];
+  });
+  return calls.length === 0 ? {} : { calls: Object.fromEntries(calls) };
 }
 
 function figuresOf(metrics: Metrics): Figures {
@@ -72,6 +87,9 @@ function growth(before: Figures | undefined, after: Figures): Figures {
   });
   return {
     ...mapDefined(HISTOGRAMS, (_, name) => after[name] && bucketsBetween(before?.[name], after[name])),
+    ...(after.calls && {
+      calls: mapDefined(after.calls, (now, method) => bucketsBetween(before?.calls?.[method], now)),
+    }),
     values: { ...after.values, ...counted },
   };
 }

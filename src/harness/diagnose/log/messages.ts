@@ -1,7 +1,8 @@
 /** What etcd's messages mean. Source: etcd 3.4 to 3.7, in etcdserver, rafthttp, wal, mvcc and embed, and its Raft library. */
 import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import type { EventKind, Happening } from '../../judge/diagnosis/events.ts';
-import { textOf, type Entry } from './formats.ts';
+import { textOf } from './fields.ts';
+import type { Entry } from './formats.ts';
 
 type Meaning = EventKind | ((entry: Entry, found: RegExpExecArray) => Happening | undefined);
 
@@ -16,14 +17,22 @@ const ERRORS: readonly (readonly [RegExp, EventKind])[] = [
   [/freepages: failed|invalid freelist page|invalid page type|page \d+ already freed|Page expected to be/, 'corrupt'],
 ];
 
+/** Why etcd gives up on its WAL, its snapshots or its database. It repairs a torn end of the WAL by itself. */
+const UNREADABLE =
+  /wal: (?:max entry size|file not found|file sequence|snapshot (?:mismatch|not found)|conflicting|slice bounds)|walpb: |cannot be repaired|failed to repair WAL|snap: (?:empty|no available) snapshot|recover(?:ing)? (?:v3 )?backend from snapshot|(?:open database|open backend|cannot open database).{0,300}(?:invalid database|checksum error|file size too small)|proto: (?:illegal|wrong wireType|\w+: (?:illegal|wiretype))/;
+/** The files may be intact. */
+const NOT_OPENED = /permission denied|file already locked|too many open files|cannot allocate memory/;
+
+/** What Go's runtime prints without a logger. */
+const GO_CRASH = /^(?:panic: |fatal error: |SIG(?:SEGV|BUS|ILL|ABRT): |unexpected fault address)/;
+
 /** The first that matches counts. Most have the words of zap, and then those of capnslog. */
 const MESSAGES: readonly (readonly [RegExp, Meaning])[] = [
   [/apply request took too long|took too long \((\S+)\) to execute|apply entries took too long \[(\S+)/, slowRequest],
   [/^request stats/, requestStats],
   [
     /slow fdatasync|sync duration of ([^\s,]+)/,
-    // etcd logs only syncs of over a second.
-    ({ fields }, [, took]) => ({ kind: 'slow-sync', ms: msOf(fields['took'] ?? took) ?? 1_000 }),
+    ({ fields }, [, took]) => ({ kind: 'slow-sync', ms: msOf(fields['took'] ?? took) }),
   ],
   [
     /failed to send out heartbeat on time(?: \(.{0,40} for ([^\s,)]+))?/,
@@ -40,6 +49,10 @@ const MESSAGES: readonly (readonly [RegExp, Meaning])[] = [
   ],
   [/received MsgTimeoutNow from (\w+)|starts to transfer leadership/, (_, [, peer]) => ({ kind: 'transfer', peer })],
   [/^starting an etcd server|^etcd Version: /, 'start'],
+  [
+    /^(?:(?:re)?starting (?:local )?member|starting etcd server|newRaft |published (?:local member|\{)|ready to serve client)/,
+    'starting',
+  ],
   [/received (?:\w+ )?signal[;,] shutting down|^closing etcd server/, 'stop'],
   [/^alarm disarmed/, 'alarm-cleared'],
   [/alarm (?:\w+ )?raised(?: by peer (\w+))?|due to an alarm/, alarm],
@@ -66,7 +79,6 @@ const MESSAGES: readonly (readonly [RegExp, Meaning])[] = [
     /ReadIndex response took too long|timed out waiting for read index|out-of-date read index|sending read state/,
     'slow-answer',
   ],
-  [/^(?:panic|fatal error): /, 'crash'],
 ];
 
 /** Warnings that healthy members write: about their flags, about clients that leave, and about connections that are replaced. */
@@ -75,16 +87,8 @@ const HARMLESS = [
   /file permission|invalid file|ignored file|non.snap|environment variable|unsupported architecture|quota.{0,30} exceeds/,
   /(?:closed|established|stopped|started) .{0,20}(?:TCP stream|stream (?:reader|writer))|stopp\w+ (?:in)?secure grpc server/,
   /(?:from|to) gRPC stream|grpc service status changed|server has stopped|higher.version|is not up-to-date/,
-  /rejected connection.{0,120}EOF|lease not found|revision has been compacted|current member isn't a leader/,
+  /rejected connection.{0,120}(?:EOF|reset by peer|closed network connection)|get file descriptor usage|FDUsage|lease not found|revision has been compacted|current member isn't a leader/,
 ];
-
-/** etcd's packages, as zap names the caller. Other programs use zap and capnslog too. */
-const CALLER =
-  /^(?:etcd\w+|embed|rafthttp|raft|mvcc|wal|v3rpc|v3compactor|membership|traceutil|fileutil|snap|v3@[^/]+)\//;
-
-export function isFromEtcd({ format, fields }: Entry): boolean {
-  return format === 'text' || (format === 'zap' && CALLER.test(textOf(fields['caller']) ?? ''));
-}
 
 /** Undefined if nothing of note happened. A warning that is not known to be harmless is of note. */
 export function happeningOf(whole: Entry): Happening | undefined {
@@ -93,35 +97,27 @@ export function happeningOf(whole: Entry): Happening | undefined {
   // capnslog has the duration after the request, which can be long.
   const message =
     whole.message.length > 2_000 ? whole.message.slice(0, 1_000) + whole.message.slice(-1_000) : whole.message;
-  if (format === 'foreign') return foreignHappening(message, textOf(fields['error']));
   const entry = message === whole.message ? whole : { ...whole, message };
   const error = textOf(fields['error'] ?? fields['output'])?.slice(0, 1_000);
   const text = error === undefined ? message : `${message}: ${error}`;
-  const below = ERRORS.find(([pattern]) => pattern.test(text));
-  if (below !== undefined) return { kind: below[1], text };
+  const isFatal = (level !== undefined && 'cfp'.includes(level)) || GO_CRASH.test(message);
+  const below = ERRORS.find(([pattern]) => pattern.test(text))?.[1];
+  // Any program can find a disk full.
+  const isOthers = below === 'disk-error' && format === 'bare' && !isFatal && !/member\/(?:wal|snap)/.test(text);
+  if (below !== undefined && !isOthers) return { kind: below, text };
+  if ((isFatal || level === undefined) && UNREADABLE.test(text) && !NOT_OPENED.test(text))
+    return { kind: 'corrupt', text };
   for (const [pattern, meaning] of MESSAGES) {
     const found = pattern.exec(message);
     if (found !== null) return typeof meaning === 'string' ? { kind: meaning, text } : meaning(entry, found);
   }
+  if (isFatal) return { kind: 'crash', text };
   if (format === 'bare') return undefined;
-  if (level !== undefined && 'cfp'.includes(level)) return { kind: 'crash', text };
   const isWarning =
     level === undefined
       ? /fail|error|cannot|timed out|rejected c|overloaded|too long/i.test(text)
       : !'indt'.includes(level);
   return isWarning && !HARMLESS.some((pattern) => pattern.test(text)) ? { kind: 'warning', text } : undefined;
-}
-
-/** What systemd, the kernel and etcd's clients say about etcd. */
-function foreignHappening(message: string, error = message): Happening | undefined {
-  if (/^Stopping (?:etcd|k3s|rke2|Lightweight Kubernetes)/i.test(message)) return { kind: 'stop' };
-  if (/Killed process \d+ \((?:etcd|k3s)|^(?:etcd|k3s)\.service: Main process exited.*KILL|^panic: /.test(message)) {
-    return { kind: ERRORS.find(([pattern]) => pattern.test(message))?.[1] ?? 'crash', text: message };
-  }
-  if (error.includes('database space exceeded')) return { kind: 'no-space', text: error };
-  return /etcdserver: (?:request timed out|no leader|too many)|^(?:etcd|k3s)\.service: Failed/.test(error)
-    ? { kind: 'warning', text: error }
-    : undefined;
 }
 
 /** Assumed: a page of 500 Kubernetes objects is smaller. */
@@ -175,7 +171,7 @@ function msOf(value: unknown): number | undefined {
   if (typeof value === 'number') return value >= 0 && value < 1e9 ? value * 1_000 : undefined;
   if (typeof value !== 'string' || value.length > 40) return undefined;
   // A large log has millions of these.
-  return /^\d[\d.]*m?s$/.test(value)
+  return /^\d+(?:\.\d+)?m?s$/.test(value)
     ? parseFloat(value) * (value.endsWith('ms') ? 1 : 1_000)
     : parseGoDurationMs(value);
 }

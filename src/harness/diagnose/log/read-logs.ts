@@ -1,17 +1,18 @@
-/** Turns the logs of members into a timeline. */
+/** Turns the logs of members, and files and folders that hold them among others, into a timeline. */
 import { statSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { basename, relative, resolve } from 'node:path';
+import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import type { Period } from '../../cluster/metrics/history.ts';
+import type { UsedLog } from '../../judge/diagnosis/schema.ts';
 import type { Gap, Timeline } from '../../judge/diagnosis/timeline.ts';
 import { countOf } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import { excerptOf } from '../excerpt.ts';
 import { filesAt, linesOf } from '../lines.ts';
-import { entryReader } from './formats.ts';
-import { happeningOf, identityOf, isFromEtcd } from './messages.ts';
-import { Tally } from './tally.ts';
-import { placeOf, Writers } from './writers.ts';
+import { Collection } from './collection.ts';
+import { Part } from './part.ts';
+import { placeOf } from './writers.ts';
 
 interface LogOptions {
   /** Lines of other times are left out. */
@@ -25,54 +26,55 @@ interface LogOptions {
   readonly onEmpty?: ((file: string) => void) | undefined;
 }
 
-interface Collected {
-  readonly tally: Tally;
-  readonly writers: Writers;
-  readonly gaps: Gap[];
-  lines: number;
-  fromMs: number;
-  toMs: number;
+interface LogFile {
+  readonly path: string;
+  /** What the user gave: the file itself, or a folder above it. */
+  readonly given: string;
 }
 
-/** Assumed: a start script writes less than this share of a log. */
-const STRAY_SHARE = 0.1;
-/** Stands for the time of the lines before the first that has one. */
-const UNDATED_MS = 0;
+interface ReadFile extends LogFile {
+  /** Undefined if it is empty. */
+  first: string | undefined;
+  readonly used: UsedLog[];
+  readonly gaps: Gap[];
+  hasTemporaryEtcd: boolean;
+}
 
-/** Undefined if all logs are empty, and may be. Throws UsageError for a file that is not a log of etcd. */
+/** The headings of `minikube logs` and `tail`, and of `kubectl cluster-info dump`. */
+const HEADING = /^(?:\* )?==> (.{1,300}) <==\s*$|^==== START logs for container (\S{1,253} of pod \S{1,506}) ====/;
+
+/** Undefined if all logs are empty, and may be. Throws UsageError for a file or folder without a log of etcd. */
 export async function readLogs(paths: readonly string[], options: LogOptions): Promise<Timeline | undefined> {
-  const found: Collected = {
-    tally: new Tally(),
-    writers: new Writers(),
-    gaps: [],
-    lines: 0,
-    fromMs: Infinity,
-    toMs: -Infinity,
-  };
-  const files = new Map(paths.flatMap((path) => filesAt(path, '--log')).map((file) => [resolve(file), file]));
-  const sizes = [...files.values()].map((file) => (file === '-' ? 0 : statSync(file).size));
-  let hasAnyText = false;
-  for (const [i, file] of [...files.values()].entries()) {
-    if (options.signal.aborted) break;
-    const onBytes = (readBytes: number): void => options.onProgress((sum(sizes.slice(0, i)) + readBytes) / sum(sizes));
-    const hasText = await readLog(file, found, options, onBytes);
-    hasAnyText ||= hasText;
-    // In a folder, the newest file is empty right after a rotation.
-    if (!hasText && paths.includes(file) && !options.signal.aborted) {
-      if (options.onEmpty === undefined)
-        throw new UsageError(`--log ${file} is empty: etcd logs to the standard error, so save it with 2>&1`);
-      options.onEmpty(file);
-    }
+  const { period, nowMs, signal, onProgress, onEmpty } = options;
+  const listed = paths.flatMap((given) => filesAt(given, '--log').map((path) => ({ path, given })));
+  const files = [...new Map(listed.map((file) => [resolve(file.path), file])).values()];
+  const sizes = files.map(({ path }) => (path === '-' ? 0 : statSync(path).size));
+  const [found, totalBytes] = [new Collection(period), sum(sizes)];
+  const read: ReadFile[] = [];
+  let doneBytes = 0;
+  for (const [i, file] of files.entries()) {
+    if (signal.aborted) break;
+    read.push(await readLog(file, found, options, (bytes) => onProgress((doneBytes + bytes) / totalBytes)));
+    doneBytes += sizes[i]!;
   }
-  const { tally, writers, gaps, lines, fromMs, toMs } = found;
-  if (options.signal.aborted) gaps.push({ text: 'the logs were not read to their end', next: 'Run it again' });
-  else if (!hasAnyText && options.onEmpty !== undefined) return undefined;
-  else if (lines === 0)
+  if (!signal.aborted) {
+    for (const given of paths) {
+      const own = read.filter((file) => file.given === given);
+      assertHasEtcd(given, own, onEmpty);
+    }
+    if (read.every(({ first }) => first === undefined)) return undefined;
+  }
+  const counted = found.finish();
+  const { lines, fromMs, toMs } = found;
+  if (lines === 0 && counted.length === 0 && !signal.aborted)
     throw new UsageError(`--log ${paths.join(', ')} has no line in this time: check --since and --until`);
+  const gaps = read.flatMap((file) => file.gaps);
+  if (signal.aborted) gaps.push({ text: 'the logs were not read to their end', next: 'Run it again' });
+  else if (lines === 0) gaps.push({ text: 'the logs have no line of etcd itself', next: `Add its log: ${POD_LOGS}` });
   const isUndated = fromMs === Infinity;
-  const startMs = Math.floor(isUndated ? options.nowMs : fromMs);
+  const startMs = Math.floor(isUndated ? nowMs : fromMs);
   const secondOf = (ms: number): number => Math.max(0, ms - startMs) / 1_000;
-  const members = writers.members(startMs);
+  const members = found.writers.members(startMs);
   return {
     startedAt: new Date(startMs).toISOString(),
     durationS: secondOf(toMs),
@@ -80,7 +82,7 @@ export async function readLogs(paths: readonly string[], options: LogOptions): P
     members: [...new Set(members)],
     samples: [],
     machine: [],
-    events: tally.all().map(({ writer, count, longest, ...times }) => ({
+    events: counted.map(({ writer, count, longest, ...times }) => ({
       ...longest,
       text: longest.text && excerptOf(longest.text),
       member: members[writer]!.name,
@@ -89,71 +91,97 @@ export async function readLogs(paths: readonly string[], options: LogOptions): P
       count,
     })),
     logLines: lines,
-    sources: [`${countOf(lines, 'line')} in ${countOf(files.size, 'log')}`],
+    usedLogs: read.flatMap(({ used }) => used),
+    sources: [sourceText(lines, read)],
     gaps,
   };
 }
 
-/** Returns whether the file has any text. */
+const POD_LOGS = '--log /var/log/pods';
+
+function assertHasEtcd(given: string, files: readonly ReadFile[], onEmpty: LogOptions['onEmpty']): void {
+  // Another --log has the same files.
+  if (files.length === 0 || files.some(({ used }) => used.length > 0)) return;
+  const first = files.find((file) => file.first !== undefined)?.first;
+  if (first === undefined) {
+    if (onEmpty !== undefined) return onEmpty(given);
+    throw new UsageError(`--log ${given} is empty: etcd logs to the standard error, so save it with 2>&1`);
+  }
+  const hint = files.some(({ hasTemporaryEtcd }) => hasTemporaryEtcd)
+    ? `it has only the temporary etcd of a start. On RKE2, use ${POD_LOGS}`
+    : /^(# (HELP|TYPE) |etcd_\w+[{ ])/.test(first)
+      ? 'use --metrics for it'
+      : 'give what a member wrote, as text or gzip';
+  throw new UsageError(
+    files[0]!.path === given
+      ? `--log ${given} is not a log of etcd: ${hint}. Its first line is: ${excerptOf(first)}`
+      : `--log ${given} has no log of etcd in its ${countOf(files.length, 'file')}: ${hint}`,
+  );
+}
+
 async function readLog(
-  file: string,
-  found: Collected,
-  options: LogOptions,
+  file: LogFile,
+  found: Collection,
+  { nowMs, signal }: LogOptions,
   onBytes: (readBytes: number) => void,
-): Promise<boolean> {
-  const { period, nowMs, signal } = options;
-  const [entryOf, place] = [entryReader(nowMs), placeOf(file)];
-  let [lines, strays, atMs] = [0, 0, UNDATED_MS];
-  let [isEtcd, hasExactTimes] = [false, false];
-  let first: string | undefined, stray: string | undefined, damaged: string | undefined;
-  let unended: string | undefined;
-  for await (const some of linesOf(file, '--log', signal, onBytes)) {
-    for (const line of some) {
-      first ??= line.trim() || undefined;
-      const entry = entryOf(line);
-      // Text does not show where it was cut, but etcd ends every line. With a level, a cut warning is still one.
-      unended = entry?.format === 'text' && entry.level === undefined ? line : undefined;
-      if (entry === undefined) continue;
-      lines++;
-      if (entry.isDamaged === true) damaged ??= line;
-      const happening = happeningOf(entry);
-      if (happening === undefined && entry.format === 'foreign') continue;
-      if (happening === undefined && entry.format === 'bare') {
-        // The frames of a stack trace belong to the line above them.
-        if (/^\t|^[\w.-]+\.\w+[/.]\S*$/.test(line.slice(0, 300))) continue;
-        stray ??= line;
-        strays++;
+): Promise<ReadFile> {
+  const { path, given } = file;
+  const read: ReadFile = { ...file, first: undefined, used: [], gaps: [], hasTemporaryEtcd: false };
+  let section: string | undefined;
+  let part = new Part({ file: path, place: placeOf(path) }, path === given, found, nowMs);
+  const endPart = (): void => {
+    part.end();
+    const { lines, newLines, reports, damaged } = part;
+    read.hasTemporaryEtcd ||= part.hasTemporaryEtcd;
+    if (lines + reports === 0) return;
+    read.used.push({ file: path, ...definedOf({ section }), lines: newLines, repeated: part.repeated, reports });
+    if (damaged === undefined || read.gaps.length > 0) return;
+    const text = `${path} has lines that are cut or were not understood, such as: ${excerptOf(damaged)}`;
+    read.gaps.push({ text, next: 'Save the log again, whole and without a pager' });
+  };
+  for await (const lines of linesOf(path, '--log', signal, onBytes)) {
+    for (const line of lines) {
+      read.first ??= line.trim() || undefined;
+      const heading = line.startsWith('{') ? undefined : HEADING.exec(line)?.slice(1).find(Boolean);
+      if (heading === undefined) {
+        part.read(line);
         continue;
       }
-      isEtcd ||=
-        isFromEtcd(entry) ||
-        (happening !== undefined && !['warning', 'crash', 'stop', 'disk-error'].includes(happening.kind));
-      hasExactTimes ||= entry.atMs !== undefined;
-      // The journal's own stamps are in another zone than etcd's, so they do not mix.
-      const isOwn = !hasExactTimes && entry.format !== 'foreign';
-      const stampMs = entry.atMs ?? (isOwn ? entry.roughlyAtMs : undefined) ?? atMs;
-      // Raft in etcd 3.4 and the journal write whole seconds. Such a line still comes after the one above it.
-      const isSameSecond = stampMs !== UNDATED_MS && entry.format === 'text' && stampMs === atMs - (atMs % 1_000);
-      atMs = isSameSecond ? atMs + 0.01 : stampMs;
-      if (atMs !== UNDATED_MS && (atMs < period.fromMs || atMs > period.toMs)) continue;
-      const writer = found.writers.of(entry.origin ?? place, identityOf(entry), file);
-      found.lines++;
-      if (happening !== undefined) found.tally.add(writer.index, atMs, happening);
-      if (atMs === UNDATED_MS) continue;
-      writer.firstMs = Math.min(writer.firstMs, atMs);
-      found.fromMs = Math.min(found.fromMs, atMs);
-      found.toMs = Math.max(found.toMs, atMs);
+      endPart();
+      section = excerptOf(heading);
+      // minikube adds the id of the container, and each restart makes a new one.
+      const name = section.replace(/ \[.*\]$/, '');
+      const place = `${placeOf(path)}/${placeOf(name)}`;
+      part = new Part({ file: path, place }, /^etcd\b/.test(name), found, nowMs);
     }
   }
-  if (first !== undefined && !isEtcd && !signal.aborted) {
-    const isMetrics = /^(# (HELP|TYPE) |etcd_\w+[{ ])/.test(first);
-    const hint = isMetrics ? 'use --metrics for it' : 'give what a member wrote, as text or gzip';
-    throw new UsageError(`--log ${file} is not a log of etcd: ${hint}. Its first line is: ${excerptOf(first)}`);
+  endPart();
+  // A folder can hold anything. But a log of etcd that is packed with another program must not go unnoticed.
+  if (read.used.length === 0 && /etcd[^/]*(?:\/\d+)?\.log[^/]*\.(?:zst|xz|bz2|lz4|zip|7z)$/.test(path)) {
+    read.gaps.push({ text: `${path} is packed, and not with gzip`, next: 'Unpack it, and run this again' });
   }
-  const unread = damaged ?? unended ?? (strays > STRAY_SHARE * lines ? stray : undefined);
-  if (unread !== undefined) {
-    const text = `${file} has lines that are cut or were not understood, such as: ${excerptOf(unread)}`;
-    found.gaps.push({ text, next: 'Save the log again, whole and without a pager' });
-  }
-  return first !== undefined;
+  return read;
+}
+
+const SHOWN_PARTS = 2;
+
+/** Names where etcd was found, unless that is just the files that the user named. */
+function sourceText(lines: number, read: readonly ReadFile[]): string {
+  const parts = read.flatMap(({ given, used }) =>
+    used.flatMap(({ file, section, lines: own, reports }) => {
+      const name = file === given ? basename(file) : relative(given, file).replace(/([\da-f]{8})[\da-f]{8,}/g, '$1…');
+      return own + reports === 0 ? [] : [{ own, name: section === undefined ? name : `section ${section}`, section }];
+    }),
+  );
+  const unused = read.filter(({ used, first }) => used.length === 0 && first !== undefined).length;
+  const repeated = sum(read.flatMap(({ used }) => used.map((one) => one.repeated)));
+  const names = parts.toSorted((a, b) => b.own - a.own).map(({ name }) => name);
+  const more = names.length > SHOWN_PARTS ? [`${names.length - SHOWN_PARTS} more`] : [];
+  const isPlain = unused === 0 && parts.every(({ section }) => section === undefined);
+  const where = isPlain ? countOf(parts.length, 'log') : [...names.slice(0, SHOWN_PARTS), ...more].join(', ');
+  const left = [
+    ...(repeated > 0 ? [countOf(repeated, 'repeated line')] : []),
+    ...(unused > 0 ? [`${countOf(unused, 'file')} without etcd`] : []),
+  ];
+  return `${countOf(lines, 'line')} in ${where}${left.length > 0 ? ` (left out: ${left.join(', ')})` : ''}`;
 }

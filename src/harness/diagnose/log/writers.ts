@@ -5,11 +5,21 @@ import { UsageError } from '../../../common/base/errors.ts';
 import type { MemberInfo } from '../../judge/diagnosis/schema.ts';
 import type { Identity } from './messages.ts';
 
-export interface Writer extends Identity {
-  readonly index: number;
-  /** The host, or the file without the endings of its rotation. */
+/** Where a line was found. */
+export interface Whence {
+  readonly file: string;
+  /** The file without the endings of its rotation, or its section. */
   readonly place: string;
+  /** The host or pod that the line names. */
+  readonly origin?: string | undefined;
+}
+
+export interface Writer extends Identity, Whence {
+  readonly index: number;
   firstMs: number;
+  lines: number;
+  /** How many of its lines each other writer had before. */
+  readonly repeated: Map<number, number>;
 }
 
 const MOST_WRITERS = 500;
@@ -19,16 +29,20 @@ export class Writers {
   readonly #current = new Map<string, Writer>();
 
   /** Most lines do not say who wrote them: they belong to the last one that did in this place. */
-  of(place: string, { id, name, version, electionMs }: Identity, file: string): Writer {
+  of(whence: Whence, { id, name, version, electionMs }: Identity): Writer {
+    const { file, origin, place } = whence;
     const fits = (one: Writer): boolean => agree(one.id, id) && agree(one.name, name);
-    let writer = this.#current.get(place);
+    let writer = this.#current.get(origin ?? place);
     if (writer === undefined || !fits(writer)) {
-      writer = this.#all.find((one) => one.place === place && fits(one));
-      if (writer === undefined) this.#all.push((writer = { index: this.#all.length, place, firstMs: Infinity }));
+      writer = this.#all.find((one) => (one.origin ?? one.place) === (origin ?? place) && fits(one));
+      if (writer === undefined) {
+        writer = { file, origin, place, index: this.#all.length, firstMs: Infinity, lines: 0, repeated: new Map() };
+        this.#all.push(writer);
+      }
       if (writer.index >= MOST_WRITERS) {
         throw new UsageError(`--log ${file} makes over ${MOST_WRITERS} members: give the logs of one cluster`);
       }
-      this.#current.set(place, writer);
+      this.#current.set(origin ?? place, writer);
     }
     writer.id ??= id;
     writer.name ??= name;
@@ -37,24 +51,51 @@ export class Writers {
     return writer;
   }
 
+  /** Whether nothing so far tells the two apart. */
+  canBeSame(a: Writer, index: number): boolean {
+    const b = this.#all[index]!;
+    return agree(a.id, b.id) && agree(a.name, b.name) && (a.file !== b.file || agree(a.origin, b.origin));
+  }
+
+  /** The member that another program speaks of: that of its host, or else the one whose file is nearest. */
+  nearestTo(whence: Whence): Writer {
+    const { file, origin } = whence;
+    const shared = (path: string): number => [...`${file}\0`].findIndex((char, i) => char !== path[i]);
+    const named = this.#all.find((one) => origin !== undefined && [one.origin, one.name].includes(origin));
+    return named ?? this.#all.toSorted((a, b) => shared(b.file) - shared(a.file))[0] ?? this.of(whence, {});
+  }
+
   /** The member of each writer, by its index. */
   members(startMs: number): MemberInfo[] {
     const members: MemberInfo[] = [];
+    const firsts: number[] = [];
     for (const writer of this.#all) {
-      const { id, place } = writer;
-      const same = this.#all.filter((one) => one === writer || (id !== undefined && one.id === id));
+      const earlier = this.#all.find((one) => one.index < writer.index && this.#isSame(writer, one));
+      firsts.push(earlier === undefined ? writer.index : firsts[earlier.index]!);
+    }
+    for (const writer of this.#all) {
+      const same = this.#all.filter(({ index }) => firsts[index] === firsts[writer.index]);
       const told = <Key extends keyof Identity>(key: Key): Identity[Key] => same.findLast((one) => one[key])?.[key];
+      const [id, place] = [told('id'), writer.origin ?? writer.place];
       const names = [told('name'), basename(place), id, place];
+      const firstMs = Math.min(...same.map((one) => one.firstMs));
       members.push(
-        members[same[0]!.index] ?? {
+        members[firsts[writer.index]!] ?? {
           name: names.find((one) => one && members.every(({ name }) => name !== one)) ?? `${place} ${writer.index}`,
           endpoint: '',
-          loggedFromT: (Math.min(...same.map(({ firstMs }) => firstMs)) - startMs) / 1_000,
+          loggedFromT: firstMs === Infinity ? 0 : (firstMs - startMs) / 1_000,
           ...definedOf({ id, version: told('version'), electionMs: told('electionMs') }),
         },
       );
     }
     return members;
+  }
+
+  /** They have the same id, or one is mostly a copy of the other. */
+  #isSame(writer: Writer, earlier: Writer): boolean {
+    if (writer.id !== undefined && writer.id === earlier.id) return true;
+    const repeated = writer.repeated.get(earlier.index) ?? 0;
+    return 2 * repeated > Math.min(writer.lines, earlier.lines) && this.canBeSame(writer, earlier.index);
   }
 }
 
@@ -62,8 +103,12 @@ function agree(a: string | undefined, b: string | undefined): boolean {
   return a === undefined || b === undefined || a === b;
 }
 
-/** logrotate adds a number or a date. The kubelet numbers the logs of a container in the folder of its pod. */
+/** The kubelet keeps the logs of a pod in `NAMESPACE_POD_UID/etcd/N.log`, and links them as `POD_NAMESPACE_etcd-ID.log`. */
+const OF_POD = /(?:^|\/)(?:[^/_]+_([^/_]+)_[\da-f-]+\/etcd\/\d+|([^/_]+)_[^/_]+_etcd-[\da-f]+)\.log[^/]*$/;
+
+/** logrotate adds a number or a date. */
 export function placeOf(file: string): string {
   if (file === '-') return 'the member';
-  return file.replace(/(?:(?:\/etcd)?\/\d+)?\.(?:log|txt|json)(?:[.-][\d-]+)?(?:\.gz)?$/, '') || file;
+  const pod = OF_POD.exec(file)?.slice(1).find(Boolean);
+  return pod ?? (file.replace(/(?:(?:\/etcd)?\/\d+)?\.(?:log|txt|json|csv)(?:[.-][\d-]+)?(?:\.gz)?$/, '') || file);
 }

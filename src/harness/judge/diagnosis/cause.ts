@@ -2,7 +2,7 @@
  * Finds the causes of what went wrong in a timeline, and the one that explains it best.
  *
  * Each rule looks for one cause. The first in this order is the answer: what stops a member altogether, then a disk that missed a
- * limit, then what slows down only one part. A member without a processor also syncs slowly, so that comes before its disk.
+ * limit, then what slows down only one part. A member without CPU time also syncs slowly, so that comes before its disk.
  */
 import { definedOf } from '../../../common/base/defined.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -10,8 +10,8 @@ import { applyRules } from '../rule.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { caseOf, type Case, type CauseRule, type Found } from './case.ts';
 import type { Answer, Cause } from './schema.ts';
-import { absentMember, endedMember, memberWasDown, restartedMember } from './causes/absence.ts';
-import { floodingClient, largeReads, slowWatcher } from './causes/clients.ts';
+import { absentMember, endedMember, memberWasDown, restartedMember, stoppedMember } from './causes/absence.ts';
+import { floodingClient, largeReads, slowLogins, slowWatcher } from './causes/clients.ts';
 import { busyMachine, crawlingMember, starvedMember } from './causes/cpu.ts';
 import { corruptData, failingDisk } from './causes/damage.ts';
 import { doubtfulDisk, slowDisk } from './causes/disk.ts';
@@ -45,10 +45,12 @@ const RULES: readonly CauseRule[] = [
   busyMachine,
   shortTimeouts,
   endedMember,
+  stoppedMember,
   unreachablePeer,
   memberWasDown,
   slowRoundTrips,
   slowWatcher,
+  slowLogins,
   nearQuota,
   doubtfulDisk,
 ];

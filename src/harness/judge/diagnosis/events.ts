@@ -7,6 +7,8 @@ export const TROUBLES = {
   'disk-error': 'disk error',
   'no-space': 'quota error',
   crash: 'fatal error',
+  stopped: 'stop',
+  'back-off': 'restart back-off',
   restart: 'restart',
   down: 'outage',
   'no-answer': 'scrape timeout',
@@ -27,7 +29,18 @@ export const TROUBLES = {
 } as const;
 
 export type TroubleKind = keyof typeof TROUBLES;
-type OrdinaryKind = 'start' | 'stop' | 'transfer' | 'planned-election' | 'peer-up' | 'alarm-cleared' | 'defragment';
+/** `starting` is a later line of a start, and `unit-start` the line of systemd before it. During a `silence`, a journal goes on without etcd. */
+type OrdinaryKind =
+  | 'start'
+  | 'starting'
+  | 'unit-start'
+  | 'stop'
+  | 'silence'
+  | 'transfer'
+  | 'planned-election'
+  | 'peer-up'
+  | 'alarm-cleared'
+  | 'defragment';
 export type EventKind = TroubleKind | OrdinaryKind | 'election';
 
 export interface Happening {
@@ -49,7 +62,7 @@ export interface MemberEvent extends Happening {
   readonly t: number;
   readonly endT: number;
   readonly count: number;
-  /** Of failed scrapes: a later one succeeded. */
+  /** Of failed scrapes: a later one succeeded. Of a stop: the member started again. */
   readonly isOver?: boolean;
 }
 

@@ -10,7 +10,7 @@ import type { LogSummary } from './schema.ts';
 
 /** `logs` is the part of the case that came from logs. */
 export function summarizeLogs(logs: Timeline, { events }: Case): LogSummary {
-  const { startedAt, durationS, logLines = 0, isUndated } = logs;
+  const { startedAt, durationS, logLines = 0, usedLogs = [], isUndated } = logs;
   const [syncs, requests] = [ofKind(events, 'slow-sync'), ofKind(events, 'slow-request', 'large-read')];
   const slowest = longestOf(requests);
   return {
@@ -19,6 +19,7 @@ export function summarizeLogs(logs: Timeline, { events }: Case): LogSummary {
       from: startedAt,
       to: instantText(instantMs(startedAt) + Math.round(durationS * 1_000)),
     }),
+    used: [...usedLogs],
     slowSyncs: { count: totalOf(syncs), longestMs: longestOf(syncs)?.ms ?? 0 },
     lateHeartbeats: totalOf(ofKind(events, 'late-heartbeat')),
     elections: ofKind(events, 'election').length,

@@ -62,9 +62,11 @@ function diskOf(member: Observed, context: Case): MemberDisk | undefined {
   const worstMs = Math.max(0, ...found.map(({ valueMs }) => valueMs ?? 0));
   const logged = loggedSyncs(member);
   if (logged.length > 0) {
-    const ms = longestOf(logged)!.ms!;
-    const text = `${countOf(totalOf(logged), 'WAL sync')} took over a second, the longest ${formatMs(ms)}`;
-    return { member, verdict: 'fail', deciding: ['stall'], text, worstMs: Math.max(ms, worstMs) };
+    // A cut line has no duration.
+    const { ms } = longestOf(logged)!;
+    const longest = ms === undefined ? '' : `, the longest ${formatMs(ms)}`;
+    const text = `${countOf(totalOf(logged), 'WAL sync')} took over a second${longest}`;
+    return { member, verdict: 'fail', deciding: ['stall'], text, worstMs: Math.max(ms ?? PAUSE_MS, worstMs) };
   }
   const verdict = worstFirst(found)[0]?.verdict;
   if (verdict === undefined) return undefined;
@@ -97,7 +99,7 @@ function percentileText(times: Buckets, { verdict, limitMs }: DiskCheck, noun: s
     return `Only ${formatCount(countOver(times, fromMs))} of its ${countOf(times.count, noun)} took over ${formatMs(fromMs)}, which can be chance`;
   }
   const range = underMs === undefined ? `over ${formatMs(overMs)}` : `${formatMs(overMs)} to ${formatMs(underMs)}`;
-  return `The p99 of its ${noun}s is in etcd’s bucket of ${range}, and so is the limit of ${limit}`;
+  return `The p99 of its ${noun}s and the limit of ${limit} are both in etcd’s bucket of ${range}`;
 }
 
 function stallText(syncs: Buckets, { verdict, limitMs }: DiskCheck): string {

@@ -1,11 +1,10 @@
 /** Tells trouble from what every start, orderly stop and transfer of leadership brings with it. */
 import { groupedBy, isNear, ofKind, type EventKind, type MemberEvent } from './events.ts';
+import { RESTART_S, unloggedStarts, unplannedStops } from './stops.ts';
 import type { Timeline } from './timeline.ts';
 
 /** etcd waits this long for a transfer of leadership, and for requests at a stop: its request timeout with default flags. */
 const HANDOVER_S = 7;
-/** Assumed: a planned restart, even of the machine, is over after this time. */
-const RESTART_S = 600;
 /** A member probes its peers every 4 s and reports every 5 s, so it complains this long after one is back. */
 const PROBE_S = 10;
 
@@ -21,7 +20,8 @@ interface Excuse {
 
 /** The events in order, with each election once, with unplanned starts as restarts, and without what was planned. */
 export function withoutPlanned(timeline: Timeline): MemberEvent[] {
-  const logged = (timeline.events ?? []).toSorted((a, b) => a.t - b.t);
+  const given = (timeline.events ?? []).toSorted((a, b) => a.t - b.t);
+  const logged = [...unloggedStarts(given, timeline), ...given].sort((a, b) => a.t - b.t);
   const events = [...logged, ...unloggedTransfers(logged)];
   const lives = groupedBy(ofKind(events, 'start', 'stop', 'election'), ({ member }) => member);
   const restarts = lives.flatMap((life) => unplannedStarts(life, timeline));
@@ -31,20 +31,17 @@ export function withoutPlanned(timeline: Timeline): MemberEvent[] {
       event.kind !== 'election' &&
       !excuses.some(({ fromT, toT, covers }) => event.t >= fromT && event.endT <= toT && covers(event)),
   );
-  return [...left, ...restarts, ...electionsOf(lives, events)].sort((a, b) => a.t - b.t);
+  return [...left, ...restarts, ...unplannedStops(logged), ...electionsOf(lives, events)].sort((a, b) => a.t - b.t);
 }
 
 function unplannedStarts(life: readonly MemberEvent[], { members }: Timeline): MemberEvent[] {
   const loggedFromT = members.find(({ name }) => name === life[0]!.member)?.loggedFromT ?? 0;
   const turns = ofKind(life, 'start', 'stop');
-  const starts = ofKind(life, 'start');
-  return starts.flatMap((start, i) => {
-    const before = turns[turns.indexOf(start) - 1];
+  return turns.flatMap((start, i) => {
+    if (start.kind !== 'start') return [];
+    const before = turns[i - 1];
     const wasKilled = before === undefined ? start.t - loggedFromT > HANDOVER_S : before.kind === 'start';
-    // A failing liveness probe stops a member in good order, but again and again.
-    const isLoop = start.t - (starts[i - 3]?.t ?? -Infinity) < RESTART_S;
-    const text = wasKilled ? 'no orderly stop came before it' : 'it is stopped again and again';
-    return wasKilled || isLoop ? [{ ...start, kind: 'restart' as const, text }] : [];
+    return wasKilled ? [{ ...start, kind: 'restart' as const, text: 'no orderly stop came before it' }] : [];
   });
 }
 

@@ -104,11 +104,20 @@ const IncidentSchema = object({
 });
 export type Incident = z.infer<typeof IncidentSchema>;
 
+/** A file, or a section of one, with `lines` of etcd or `reports` of other programs about it. `repeated` lines did not count. */
+const UsedLogSchema = object({
+  file: text,
+  section: text.optional(),
+  ...fields(number, 'lines', 'repeated', 'reports'),
+});
+export type UsedLog = z.infer<typeof UsedLogSchema>;
+
 const slow = object({ count: number, longestMs: number });
 const LogSummarySchema = object({
   ...fields(number, 'lines', 'lateHeartbeats', 'elections', 'clockDrifts'),
   /** The first and the last time stamp; absent if no line has one. */
   ...fields(text.optional(), 'from', 'to'),
+  used: listOf(UsedLogSchema).optional(),
   slowSyncs: slow,
   slowRequests: slow.extend({ longest: text.optional() }),
 });

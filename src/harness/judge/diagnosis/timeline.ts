@@ -4,7 +4,7 @@
  */
 import type { Buckets } from '../../results/run/buckets.ts';
 import type { MemberEvent } from './events.ts';
-import type { MemberInfo } from './schema.ts';
+import type { MemberInfo, UsedLog } from './schema.ts';
 
 /** What happened in one member since its sample before. A figure that it does not report is absent. */
 export interface MemberSample {
@@ -55,6 +55,8 @@ export interface MemberSample {
   readonly syncs?: Buckets;
   readonly commits?: Buckets;
   readonly rangeTimes?: Buckets;
+  /** How long unary gRPC calls took, by their method. etcd reports it only with `--metrics extensive`. */
+  readonly callTimes?: Readonly<Record<string, Buckets>>;
   /** Round trips to other members, by their id in hexadecimal. etcd reports one every 30 seconds, also of a member that is gone. */
   readonly roundTrips?: Readonly<Record<string, Buckets>>;
   /** Bytes that came from other members, by their id. */
@@ -62,7 +64,7 @@ export interface MemberSample {
   /** What the kernel reports about a member on this machine. */
   readonly process?: {
     readonly isStopped: boolean;
-    /** Time that its threads waited for a processor; several can wait at once. */
+    /** Time that its threads waited for a CPU; several can wait at once. */
     readonly waitedS?: number;
     readonly waits?: number;
     /** Time that a limit of its cgroup kept it from running. */
@@ -116,6 +118,7 @@ export interface Timeline {
   /** No source has clock times. */
   readonly isUndated?: boolean;
   readonly logLines?: number;
+  readonly usedLogs?: readonly UsedLog[];
   /** What was read besides a live cluster, in words. */
   readonly sources?: readonly string[];
   readonly gaps?: readonly Gap[];

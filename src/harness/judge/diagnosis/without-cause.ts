@@ -5,12 +5,16 @@ import { earlierChanges, isWatched, median, type Case } from './case.ts';
 import type { Answer } from './schema.ts';
 import { isHeard, PAUSE_MS, silentS } from './causes/absence.ts';
 import { LEAST_READS } from './causes/network.ts';
-import { namesText, quoteText, spanText, syncText, timesText } from './causes/phrases.ts';
+import { atText, namesText, quoteText, spanText, syncText, timesText } from './causes/phrases.ts';
 import { quantileUnderMs } from '../../results/run/buckets.ts';
 import { longestOf, ofKind, totalOf, TROUBLES, type TroubleKind } from './events.ts';
+import { slowCallsOf } from './slow-calls.ts';
+import { lastStop } from './stops.ts';
 import type { MemberSample } from './timeline.ts';
 
 type Doubt = Pick<Answer, 'text' | 'steps'> & Partial<Pick<Answer, 'evidence'>>;
+
+const NO_REASON = 'and the data does not show why.';
 
 const DOUBTS: readonly ((context: Case) => Doubt | undefined)[] = [
   nothingRead,
@@ -43,9 +47,10 @@ export function withoutCause(context: Case): Answer {
     ...(isQuick ? [`99% of the WAL syncs took under ${formatMs(underMs)}`] : []),
   ];
   const where = unseen.length === 0 ? '' : ` on ${namesText(members.map(({ info }) => info.name))}`;
+  const more = endingText(context) ?? good.join(', and ');
   return {
     cause: 'none',
-    text: `Nothing was wrong${where} in ${spanText(timeline)}.${good.length === 0 ? '' : ` ${good.join(', and ')}.`}`,
+    text: `Nothing was wrong${where} in ${spanText(timeline)}.${more === '' ? '' : ` ${more}.`}`,
     evidence: [
       ...(unseen.length === 0
         ? []
@@ -56,6 +61,19 @@ export function withoutCause(context: Case): Answer {
     ],
     steps: ['If the trouble comes and goes, let it watch until it returns: etcdmark diagnose --watch'],
   };
+}
+
+/** A log cannot show whether its member came back. A sample can. */
+function endingText({ members, timeline }: Case): string | undefined {
+  const stops = members.flatMap(({ events, answered }) => {
+    const stop = lastStop(events);
+    return stop === undefined || answered.some(({ t }) => t > stop.t) ? [] : [stop];
+  });
+  if (stops[0] === undefined) return undefined;
+  const names = namesText(stops.map(({ member }) => member));
+  return stops.length === 1
+    ? `The log of ${names} ends with a stop${atText(timeline, stops[0].t)}: check that it runs again`
+    : `The logs of ${names} end with a stop: check that they run again`;
 }
 
 /** The ids of members that the given ones speak of. A member without an id can be one of them. */
@@ -77,7 +95,7 @@ function hiddenMembers(context: Case): Doubt | undefined {
   const hidden = context.members.filter((member) => silentS(member, context.timeline) > 0);
   if (hidden.length === 0) return undefined;
   return {
-    text: `Cannot tell: the other members hear ${namesText(hidden.map(({ info }) => info.name))}, but it cannot be read from here. Nothing else was wrong.`,
+    text: `Inconclusive: the other members hear ${namesText(hidden.map(({ info }) => info.name))}, but it cannot be read from here. Nothing else was wrong.`,
     evidence: lastErrors(context),
     steps: ['Run it where all members can be reached, or add their metrics: --prometheus URL'],
   };
@@ -107,7 +125,7 @@ function moreData({ timeline: { logLines = 0, samples, members } }: Case): strin
 function nothingRead({ members, timeline: { logLines = 0, gaps = [] } }: Case): Doubt | undefined {
   if (logLines > 0 || gaps.length > 0 || members.some(({ answered }) => answered.length > 0)) return undefined;
   return {
-    text: 'Cannot tell: no member could be read for long enough.',
+    text: 'Inconclusive: no member could be read for long enough.',
     evidence: members.flatMap(({ info, samples }) => samples.slice(-1).map(({ error }) => `${info.name}: ${error}`)),
     steps: ['Watch for longer: --for 10m'],
   };
@@ -118,7 +136,7 @@ function silentAtTheEnd(context: Case): Doubt | undefined {
   const silent = members.filter((member) => silentS(member, timeline) > 0 && !isHeard(member, members));
   if (silent.length === 0) return undefined;
   return {
-    text: `Cannot tell yet: ${silent.map(({ info }) => info.name).join(' and ')} did not answer at the end.`,
+    text: `Inconclusive: ${silent.map(({ info }) => info.name).join(' and ')} did not answer at the end.`,
     evidence: lastErrors(context),
     steps: ['Watch again, to see whether it comes back: etcdmark diagnose'],
   };
@@ -133,7 +151,7 @@ function unexplainedChanges(context: Case): Doubt | undefined {
       ? `${timesText(changes.length)} in ${spanText(timeline)}`
       : `${timesText(earlier!.count)} since the members started`;
   return {
-    text: `Cannot tell why the leader changed ${when}.`,
+    text: `Inconclusive: the leader changed ${when}, ${NO_REASON}`,
     evidence: members.filter(({ syncs }) => syncs.count > 0).map(syncText),
     steps: unexplainedEvents(context)?.steps ?? moreData(context),
   };
@@ -145,7 +163,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
     /^clock-drift/,
     'Compare the clocks of the members, and set up NTP. A member that answers late causes this warning too',
   ],
-  [/certificate has expired/, 'Check the clocks and the end of the certificates: etcdmark runbook renew-certificates'],
+  [/certificate has expired/, 'Check the clocks and when the certificates expire: etcdmark runbook renew-certificates'],
   [/x509|tls: /, 'Check that the clients use TLS, with a certificate of the CA that etcd trusts'],
   [
     /too many open files|file descriptors/,
@@ -168,14 +186,14 @@ function unexplainedEvents(context: Case): Doubt | undefined {
   const names = namesText(found.map(({ member }) => member));
   const hint = HINTS.find(([pattern]) => events.some((one) => pattern.test(`${one.kind} ${one.text}`)));
   return {
-    text: `Cannot tell why ${names} had ${countOf(totalOf(found), TROUBLES[kind])}${worst.ms ? ` of up to ${formatMs(worst.ms)}` : ''} in ${spanText(timeline)}.`,
+    text: `Inconclusive: ${names} had ${countOf(totalOf(found), TROUBLES[kind])}${worst.ms ? ` of up to ${formatMs(worst.ms)}` : ''} in ${spanText(timeline)}, ${NO_REASON}`,
     evidence: worst.text === undefined ? [] : [quoteText(timeline, worst)],
     steps: [...(hint?.slice(1) ?? []).map(String), ...moreData(context)],
   };
 }
 
 /** Assumed: healthy members log a few slow requests, but none that etcd would repeat (after 500 ms), and mostly other lines. */
-const RARE = { inAMinute: 5, longestMs: 500, shareOfLines: 0.05 };
+const RARE = { inAMinute: 5, longestMs: 500, shareOfLines: 0.25 };
 
 /** Each step of a slow request can log a trace. A write of 100 to 300 ms logs nothing else. */
 const TRACES_PER_REQUEST = 4;
@@ -185,7 +203,7 @@ function rareOf({ events, timeline: { logLines = 0 } }: Case, kinds: TroubleKind
   const slow = ofKind(events, ...kinds);
   const most = RARE.inAMinute * linesEach;
   const minuteFrom = (i: number): number => totalOf(slow.slice(i, i + most + 1).filter(({ t }) => t < slow[i]!.t + 60));
-  const areFew = totalOf(slow) <= RARE.shareOfLines * linesEach * logLines;
+  const areFew = totalOf(slow) <= RARE.shareOfLines * Math.min(2, linesEach) * logLines;
   return areFew && slow.every(({ ms = Infinity }, i) => ms < RARE.longestMs && minuteFrom(i) <= most) ? kinds : [];
 }
 
@@ -207,11 +225,12 @@ const COUNTED: readonly (readonly [noun: string, perHour: number, of: (sample: M
 export function unexplainedCounts(context: Case): Doubt | undefined {
   const { members, timeline } = context;
   const doubt = (text: string): Doubt => ({
-    text: `Cannot tell why ${text} in ${spanText(timeline)}.`,
+    text: `Inconclusive: ${text} in ${spanText(timeline)}, ${NO_REASON}`,
     evidence: members.filter(({ syncs }) => syncs.count > 0).map(syncText),
     steps: moreData(context),
   });
-  for (const { info, answered, longestDiskMs } of members) {
+  for (const member of members) {
+    const { info, answered, longestDiskMs } = member;
     if (answered.length > 0 && answered.at(-1)!.hasLeader === false)
       return doubt(`${info.name} was left without a leader`);
     if (longestDiskMs >= PAUSE_MS)
@@ -224,6 +243,8 @@ export function unexplainedCounts(context: Case): Doubt | undefined {
       const count = sum(answered.map((sample) => of(sample) ?? 0));
       if (count > perHour * hours) return doubt(`${info.name} had ${countOf(count, noun)}`);
     }
+    const [calls] = slowCallsOf(member);
+    if (calls !== undefined) return doubt(calls.text);
   }
   return undefined;
 }
@@ -236,7 +257,7 @@ function tooFewReads(context: Case): Doubt | undefined {
   });
   if (late === undefined || timeline.members.filter(isWatched).length < 2) return undefined;
   return {
-    text: `Cannot tell in ${spanText(timeline)} why reads at ${late.info.name} are slow: the network or a busy machine.`,
+    text: `Inconclusive after ${spanText(timeline)}: reads at ${late.info.name} are slow because of the network or a busy machine.`,
     evidence: lastErrors(context),
     steps: ['Watch for longer: --for 1m'],
   };
@@ -244,7 +265,7 @@ function tooFewReads(context: Case): Doubt | undefined {
 
 function missingData({ members, timeline: { gaps = [] } }: Case): Doubt | undefined {
   if (gaps[0] !== undefined)
-    return { text: `Cannot tell: ${gaps[0].text}`, steps: [...new Set(gaps.map(({ next }) => next))] };
+    return { text: `Inconclusive: ${gaps[0].text}`, steps: [...new Set(gaps.map(({ next }) => next))] };
   const blind = members.filter(({ answered, syncs }) => {
     if (answered.at(-1)?.metricsError !== undefined) return true;
     // A member syncs when it starts, so only a watched time can be without any.
@@ -255,7 +276,7 @@ function missingData({ members, timeline: { gaps = [] } }: Case): Doubt | undefi
     answered.slice(-1).flatMap(({ metricsError }) => (metricsError ? `${info.name}: ${metricsError}` : [])),
   );
   return {
-    text: `Cannot tell: the metrics of the disk are missing for ${namesText(blind.map(({ info }) => info.name))}. Nothing else was wrong.`,
+    text: `Inconclusive: the metrics of the disk are missing for ${namesText(blind.map(({ info }) => info.name))}. Nothing else was wrong.`,
     evidence: errors,
     steps: [
       errors.length > 0

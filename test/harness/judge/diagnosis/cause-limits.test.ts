@@ -271,7 +271,7 @@ describe('trouble without a cause', () => {
     ['logged requests in a minute', 'none', 5, 'unknown', 6, (count) => requests(count, 1)],
     ['seconds between six of them', 'none', 12, 'unknown', 11, (everyS) => requests(6, everyS)],
     ['their length', 'none', 499, 'unknown', 500, (ms) => requests(1, 1, ms)],
-    ['lines of a log with five', 'none', 100, 'unknown', 99, (logLines) => ({ ...requests(5, 1), logLines })],
+    ['lines of a log with five', 'none', 20, 'unknown', 19, (logLines) => ({ ...requests(5, 1), logLines })],
     ['traces in a minute', 'none', 20, 'unknown', 21, (count) => logs(event('slow-trace', 1, { count, ms: 200 }))],
     [
       'seconds without a histogram of syncs',

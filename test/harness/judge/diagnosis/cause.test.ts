@@ -141,7 +141,7 @@ describe('the cause', () => {
   it('is unknown while a member has been silent for a moment only', () => {
     expect(findCause(timeline({ sample: silent(['etcd-2'], 58) }))).toMatchObject({
       cause: 'unknown',
-      text: 'Cannot tell yet: etcd-2 did not answer at the end.',
+      text: 'Inconclusive: etcd-2 did not answer at the end.',
     });
   });
 

@@ -1,6 +1,7 @@
 /** A member that is gone, was gone, or was restarted. */
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { formatSeconds } from '../../../results/run/index.ts';
+import { sum } from '../../../results/stats/index.ts';
 import { isWatched, nameOfId, type CauseRule, type Observed } from '../case.ts';
 import { groupedBy, longestOf, ofKind, totalOf, type MemberEvent } from '../events.ts';
 import type { Timeline } from '../timeline.ts';
@@ -113,6 +114,35 @@ export const endedMember: CauseRule = {
       text: `${first.member} ${what}${changedText(timeline, changes)}.`,
       evidence: first.text === undefined ? [] : [quoteText(timeline, first)],
       steps: crash === undefined ? [] : [`Fix what it reports: ${crash.text}`],
+    };
+  },
+};
+
+export const stoppedMember: CauseRule = {
+  id: 'stopped-member',
+  source: 'assumed: a planned restart takes under ten minutes, and does not come again and again',
+  next: FIND_WHO,
+  check({ events, timeline, changes, isEpisode }) {
+    // Stops are judged over hours.
+    if (isEpisode === true) return undefined;
+    const [stops] = groupedBy(ofKind(events, 'stopped'), ({ member }) => member);
+    const [backOff] = ofKind(events, 'back-off');
+    const evidence = backOff === undefined ? [] : [quoteText(timeline, backOff)];
+    if (stops === undefined) {
+      const text = `${backOff?.member} is in a restart loop: the kubelet reports CrashLoopBackOff.`;
+      return backOff && { cause: 'pause', member: backOff.member, text, evidence };
+    }
+    const [{ member, t }, last] = [stops[0]!, stops.at(-1)!];
+    const downS = Math.round(sum(stops.map((one) => one.endT - one.t)));
+    const when = stops.length === 1 ? atText(timeline, t) : ` ${timesText(stops.length)} in ${spanText(timeline)}`;
+    const down =
+      downS === 0 ? '' : ` and was down for ${last.isOver === true ? '' : 'at least '}${formatSeconds(downS)}`;
+    const ending = last.isOver === true ? '' : ' Its log ends with a stop.';
+    return {
+      cause: 'pause',
+      member,
+      text: `${member} was stopped${when}${down}${changedText(timeline, changes)}.${ending}`,
+      evidence,
     };
   },
 };

@@ -4,6 +4,7 @@ import { countOf, formatBytes, formatCount, formatMs, formatRate } from '../../.
 import type { CauseRule, Observed } from '../case.ts';
 import { addBuckets, countOver, longestMs } from '../../../results/run/buckets.ts';
 import { longestOf, ofKind, totalOf, type MemberEvent } from '../events.ts';
+import { slowCallsOf } from '../slow-calls.ts';
 import { changedText, quoteText } from './phrases.ts';
 
 const FIND_READER = [
@@ -68,10 +69,33 @@ export const largeReads: CauseRule = {
       isClause: true,
       text:
         `clients read too much. ${longest.member} answered ${countOf(totalOf(reads), 'list')} of up to ` +
-        `${formatBytes(mostBytes)}, which took up to ${formatMs(longest.ms ?? 0)}${changedText(timeline, changes)}.`,
+        `${formatBytes(mostBytes)}${longest.ms === undefined ? '' : `, which took up to ${formatMs(longest.ms)}`}${changedText(timeline, changes)}.`,
       evidence: [longest, caller].flatMap((event) => (event?.text ? quoteText(timeline, event) : [])),
       steps: FIND_READER,
     };
+  },
+};
+
+export const slowLogins: CauseRule = {
+  id: 'slow-logins',
+  source: 'etcd documentation, "Authentication design": each login checks a bcrypt hash',
+  check({ members, timeline, changes }) {
+    return members.flatMap((member) => {
+      // If another method has more slow calls, the logins are only among the victims.
+      const [worst, ...others] = slowCallsOf(member);
+      if (worst?.method !== 'Authenticate') return [];
+      return {
+        cause: 'clients' as const,
+        member: member.info.name,
+        isClause: true,
+        text: `logins are slow. ${worst.text}${changedText(timeline, changes)}.`,
+        evidence: ['Each login hashes a password on the CPU.', ...others.map(({ text }) => `${text}.`)],
+        steps: [
+          'Let clients keep their connection and token, or use client certificates',
+          'Check --bcrypt-cost of etcd',
+        ],
+      };
+    })[0];
   },
 };
 

@@ -35,18 +35,18 @@ export const starvedMember: CauseRule = {
     const why = isLimited
       ? `The limit of its cgroup keeps it from running ${formatShare(Math.min(1, throttledShare))} of the time`
       : waitMs > limit
-        ? `Whenever it has work, it waits ${formatMs(waitMs)} for a processor`
+        ? `Whenever it has work, it waits ${formatMs(waitMs)} for a CPU`
         : `Half of its answers take over ${formatMs(member.answerMedianMs)}, although they need no disk`;
     return {
       cause: 'cpu',
       member: name,
       isClause: true,
-      text: `${name} gets too little processor time. ${why}${changedText(timeline, changes)}.`,
+      text: `${name} gets too little CPU time. ${why}${changedText(timeline, changes)}.`,
       evidence: member.syncs.count === 0 ? [] : [syncText(member)],
       steps: [
         isLimited
           ? `Remove the CPU limit of ${name}, or raise it`
-          : `Give ${name} processors of its own, or move other work away from its machine`,
+          : `Give ${name} CPUs of its own, or move other work away from its machine`,
       ],
     };
   },
@@ -89,7 +89,7 @@ export const crawlingMember: CauseRule = {
   },
 };
 
-/** Whether a member of this machine waits so long for a processor that everything that it does is slow. */
+/** Whether a member of this machine waits so long for a CPU that everything that it does is slow. */
 export function isStarved({ processor }: Observed, limits: Thresholds): boolean {
   return processor.throttledShare > limits.cpuDenied.value / 100 || processor.waitMs > limits.processorWait.value;
 }
@@ -114,15 +114,15 @@ export const busyMachine: CauseRule = {
       member: name,
       isClause: true,
       text:
-        `this machine is overloaded. Processes waited for a processor ${formatShare(Math.min(1, share))} of the time, ` +
+        `this machine is overloaded. Processes waited for a CPU ${formatShare(Math.min(1, share))} of the time, ` +
         `and half of the reads at ${name} took over ${formatMs(slowest.readMs)}${changedText(timeline, changes)}.`,
       evidence: members.map(syncText),
-      steps: [`Move other work away from the machine of ${name}, or give it more processors`],
+      steps: [`Move other work away from the machine of ${name}, or give it more CPUs`],
     };
   },
 };
 
-/** The share of the time in which some process of this machine waited for a processor. */
+/** The share of the time in which some process of this machine waited for a CPU. */
 export function busyShare({ machine }: Timeline): number {
   const busy = machine.flatMap(({ pressure }) => pressure?.cpu ?? []);
   return sum(busy) / Math.max(1, busy.length);

@@ -13,21 +13,24 @@ export const corruptData: CauseRule = {
     const reports = ofKind(events, 'corrupt');
     const logged = reports.find(({ peer }) => peer !== undefined) ?? reports[0];
     if (alarmed === undefined && logged === undefined) return undefined;
-    // The member that reports a difference need not be the one that is wrong. The id 0 means that etcd cannot tell.
+    // The member that reports a difference need not be the one that is wrong. The id 0 means that etcd does not know which.
     const isDifference = alarmed !== undefined || /alarm|hash|corrupt cluster/i.test(logged?.text ?? '');
     const id = alarmed?.alarmedIds?.['CORRUPT'] ?? logged?.peer ?? '0';
     const member = id !== '0' ? nameOfId(timeline, id) : isDifference ? undefined : logged?.member;
     const effect = isDifference
       ? 'While the CORRUPT alarm is raised, etcd refuses all writes'
       : 'It cannot run with these files';
+    const what = !isDifference && /\bwal(?:pb)?\b/i.test(logged?.text ?? '') ? 'WAL' : 'data';
     return {
       cause: 'corrupt',
       ...(member !== undefined && { member }),
-      text: `The data of ${member ?? 'a member'} is corrupt. ${effect}.`,
+      text: `The ${what} of ${member ?? 'a member'} is corrupt. ${effect}.`,
       evidence: logged === undefined ? [] : [quoteText(timeline, logged)],
       steps: [
-        'Keep a copy of the data directories, and compare the members: etcdctl endpoint hashkv --cluster',
-        `If a majority agrees, replace ${member ?? 'the member that differs'}: etcdmark runbook replace-member`,
+        isDifference
+          ? 'Keep a copy of the data directories, and compare the members: etcdctl endpoint hashkv --cluster'
+          : 'Keep a copy of its data directory',
+        `If a majority ${isDifference ? 'agrees' : 'is healthy'}, replace ${member ?? 'the member that differs'}: etcdmark runbook replace-member`,
         'Otherwise restore a backup: etcdmark runbook restore',
       ],
     };

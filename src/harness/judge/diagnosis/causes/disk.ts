@@ -3,11 +3,11 @@ import { shellWord } from '../../../../common/base/shell.ts';
 import { sum } from '../../../results/stats/index.ts';
 import type { Thresholds } from '../../thresholds.ts';
 import { formatBytes, formatMs } from '../../../results/run/index.ts';
-import type { Observed, Case, CauseRule } from '../case.ts';
+import { earlierChanges, type Observed, type Case, type CauseRule } from '../case.ts';
 import { longestMs, quantileOverMs } from '../../../results/run/buckets.ts';
 import { loggedSyncs, memberDisks, wasDisturbed } from '../member-disk.ts';
 import type { Timeline, Writer } from '../timeline.ts';
-import { besideText, changedText, syncText } from './phrases.ts';
+import { besideText, changedText, syncText, timesText } from './phrases.ts';
 
 export const slowDisk: CauseRule = {
   id: 'slow-disk',
@@ -81,11 +81,16 @@ export const doubtfulDisk: CauseRule = {
     if (doubtful === undefined) return undefined;
     const { name, local } = doubtful.member.info;
     const directory = shellWord(local?.walDirectory ?? local?.dataDirectory ?? '/var/lib/etcd');
+    const earlier = earlierChanges(context);
+    const changed =
+      changes.length === 0 && earlier?.isTooOften === true
+        ? `, and the leader changed ${timesText(earlier.count)} since the members started`
+        : changedText(timeline, changes);
     return {
       cause: 'unknown',
-      text: `Cannot tell whether the disk of ${name} is too slow. ${doubtful.text}${changedText(timeline, changes)}.`,
+      text: `Inconclusive: the disk of ${name} may be too slow${changed}. ${doubtful.text}.`,
       evidence: doubtful.member.syncs.count === 0 ? [] : [syncText(doubtful.member)],
-      steps: [`Time each sync, on ${name}: etcdmark probe ${directory}`],
+      steps: [`Metrics cannot decide this. Time each sync on ${name}: etcdmark probe ${directory}`],
     };
   },
 };

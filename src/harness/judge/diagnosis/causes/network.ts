@@ -94,7 +94,7 @@ export const slowRoundTrips: CauseRule = {
       member: name,
       isClause: !isItself,
       text: isItself
-        ? `Cannot tell whether ${name} or its network was slow. ${took}`
+        ? `Inconclusive: either ${name} or its network was slow. ${took}`
         : `the network between ${name} and the other members was slow. ${took}`,
       evidence: measuredRoundTrips(members, limitMs),
       steps: [`Measure from ${name}: etcdmark probe --peer OTHER-MEMBER:2379`],
@@ -122,7 +122,7 @@ export const unreachablePeer: CauseRule = {
       : `${first.member} could not reach ${names}`;
     const fix = /cluster ID/.test(first.text ?? '')
       ? 'They belong to different clusters: find the member that was started with an empty or an old data directory'
-      : 'Check the peer certificates: their end, their names and their CA';
+      : 'Check the peer certificates: their expiry, their names and their CA';
     return {
       cause: 'network',
       // One that reaches nobody is cut off itself.

@@ -150,7 +150,7 @@ function lateAnswers(member: Observed, context: Case): Pause[] {
     if (stillMs(sample, member) < PAUSE_MS) return [];
     const isBesideChange = changes.some((change) => Math.abs(change - t) <= BEFORE_CHANGE_S);
     const pause = { t, ms: isBesideChange ? stillMs(sample, member) : (answerMs ?? silentMs) };
-    // A stopped process does not wait for a processor. One that waited all the time was only slow.
+    // A stopped process does not wait for a CPU. One that waited all the time was only slow.
     if (pause.ms < PAUSE_MS || (process?.waitedS ?? 0) * 1_000 >= pause.ms) return [];
     // A busy machine also delays a status, the first answer, which needs a new connection, and what it asks other machines.
     const isProof = source === undefined && (isBesideChange || (seconds > 0 && (process !== undefined || !isBusy)));

@@ -44,7 +44,9 @@ export const shortTimeouts: CauseRule = {
 /** The longest time for which anything kept a member from sending or answering a heartbeat. */
 function longestStallMs(members: readonly Observed[]): number {
   const stalls = members.flatMap(({ answered, events }) => [
-    ...ofKind(events, 'late-heartbeat', 'slow-sync', 'no-answer').map(({ ms = 0 }) => ms),
+    ...ofKind(events, 'late-heartbeat', 'slow-sync', 'no-answer').map(
+      ({ ms, kind }) => ms ?? (kind === 'slow-sync' ? Infinity : 0),
+    ),
     ...answered.flatMap(({ answerMs, syncs, roundTrips }) => [
       answerMs!,
       syncs === undefined ? 0 : (quantileUnderMs(syncs, 1) ?? longestMs(syncs)),

@@ -14,7 +14,7 @@ export const certificates: CheckRule = {
     const [first] = ends;
     if (first === undefined) return undefined;
     const isGood = first.days >= limit;
-    const when = first.days < 0 ? 'has ended' : `ends in ${countOf(Math.floor(first.days), 'day')}`;
+    const when = first.days < 0 ? 'has expired' : `expires in ${countOf(Math.floor(first.days), 'day')}`;
     const text = `The certificate of ${first.member} ${when}${isGood ? '' : ': etcdmark runbook renew-certificates'}`;
     return outcome(isGood, text);
   },

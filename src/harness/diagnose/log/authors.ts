@@ -1,0 +1,20 @@
+/** Tells the lines of etcd from those of other programs, which use zap and capnslog too. Source: etcd 3.4 to 3.7. */
+import type { Entry } from './formats.ts';
+
+/** Packages that only etcd has. Its Raft library and its client both have a folder `v3@VERSION`. */
+const OWN =
+  /^(?:etcd(?:server|main|http)|embed|rafthttp|raft|mvcc|wal|v[23](?:rpc|compactor|alarm|discovery|http|auth|stats)|traceutil|snap)(?:\/|$)|^(?:raft|v3)@[^/]+\/(?:raft|node|log|log_unstable)\.go|^membership\/cluster\.go/;
+/** Its packages with names that other programs use too. */
+const SHARED =
+  /^(?:api|apply|auth|backend|bbolt@[^/]+|cindex|compactor|config|discovery|fileutil|flags|grpc\w*|http|lease|membership|netutil|notify|osutil|pkg|read|runtime|schedule|schema|storage|transport|txn|v3@[^/]+|verify|version|wait|zapgrpc)(?:\/|$)/;
+
+/** `maybe` is etcd if etcd writes to the same stream. */
+export type Author = 'etcd' | 'maybe' | 'other';
+
+export function authorOf({ format, source, fields }: Entry, program: string | undefined): Author {
+  if (format === 'foreign') return 'other';
+  if (format === 'bare') return 'maybe';
+  if ((source !== undefined && OWN.test(source)) || 'local-member-id' in fields) return 'etcd';
+  if (program === 'etcd') return format === 'zap' && source === undefined && !('ts' in fields) ? 'maybe' : 'etcd';
+  return source === undefined || SHARED.test(source) ? 'maybe' : 'other';
+}

@@ -1,0 +1,118 @@
+/** What all logs together have shown so far. */
+import type { Period } from '../../cluster/metrics/history.ts';
+import type { Happening } from '../../judge/diagnosis/events.ts';
+import type { Entry } from './formats.ts';
+import { identityOf } from './messages.ts';
+import { SeenLines } from './seen-lines.ts';
+import { Tally, type Counted } from './tally.ts';
+import { inYearOf } from './times.ts';
+import { Writers, type Whence, type Writer } from './writers.ts';
+
+/** Stands for the time of the lines before the first that has one. */
+export const UNDATED_MS = 0;
+
+/** A line that is of etcd or about it. */
+export interface Line {
+  readonly entry: Entry;
+  readonly happening: Happening | undefined;
+  readonly whence: Whence;
+  readonly atMs: number;
+  /** Otherwise it has the time of a line above it. */
+  readonly isStamped: boolean;
+}
+
+/** Another program's reports in one file. Which member they are about is known only after all files. */
+interface Reporter {
+  readonly whence: Whence;
+  /** Its stamps have no year and no zone. */
+  readonly isRough: boolean;
+}
+
+export class Collection {
+  readonly writers = new Writers();
+  /** Of etcd, each once. */
+  lines = 0;
+  fromMs = Infinity;
+  toMs = -Infinity;
+  readonly #period: Period;
+  readonly #seen = new SeenLines();
+  readonly #seenReports = new SeenLines();
+  readonly #own = new Tally();
+  readonly #reports = new Tally();
+  readonly #reporters = new Map<string, Reporter & { readonly index: number }>();
+
+  constructor(period: Period) {
+    this.#period = period;
+  }
+
+  /** Undefined if the line is of another time. */
+  addOwn(line: Line): { writer: Writer; isNew: boolean } | undefined {
+    const { entry, happening, whence, atMs } = line;
+    if (!this.#isInPeriod(atMs)) return undefined;
+    const writer = this.writers.of(whence, identityOf(entry));
+    writer.lines++;
+    if (atMs !== UNDATED_MS) writer.firstMs = Math.min(writer.firstMs, atMs);
+    const first = firstWriterOf(this.#seen, line, writer.index, (other) => this.writers.canBeSame(writer, other));
+    if (first !== undefined) {
+      writer.repeated.set(first, (writer.repeated.get(first) ?? 0) + 1);
+      return { writer, isNew: false };
+    }
+    this.lines++;
+    this.#extendTo(atMs);
+    if (happening !== undefined) this.#own.add(writer.index, atMs, happening);
+    return { writer, isNew: true };
+  }
+
+  addReport(line: Line & { readonly happening: Happening }, isRough: boolean): void {
+    const { whence, atMs, happening } = line;
+    if (firstWriterOf(this.#seenReports, line, 0, () => true) !== undefined) return;
+    const key = JSON.stringify([whence.file, whence.origin, isRough]);
+    if (!this.#reporters.has(key)) this.#reporters.set(key, { whence, isRough, index: this.#reporters.size });
+    this.#reports.add(this.#reporters.get(key)!.index, atMs, happening);
+  }
+
+  /** The journal that held the lines of this writer goes on without them. */
+  addSilence(writer: Writer, fromMs: number, toMs: number): void {
+    const ms = Math.min(toMs, this.#period.toMs) - fromMs;
+    if (ms > 0) this.#own.add(writer.index, fromMs, { kind: 'silence', ms });
+  }
+
+  /** Call it once, after the last line. */
+  finish(): Counted[] {
+    const [reporters, { toMs: nearMs }] = [[...this.#reporters.values()], this];
+    const reports = this.#reports.all().flatMap((counted): Counted[] => {
+      const { whence, isRough } = reporters[counted.writer]!;
+      // In an unknown zone, a start or a stop would be hours beside etcd's own.
+      if (isRough && ['stop', 'unit-start'].includes(counted.longest.kind)) return [];
+      const placed = (ms: number): number => (isRough && nearMs > 0 ? inYearOf(ms, nearMs) : ms);
+      const [fromMs, toMs] = [placed(counted.fromMs), placed(counted.toMs)];
+      if (!this.#isInPeriod(fromMs) && !this.#isInPeriod(toMs)) return [];
+      this.#extendTo(fromMs);
+      this.#extendTo(toMs);
+      return [{ ...counted, writer: this.writers.nearestTo(whence).index, fromMs, toMs }];
+    });
+    return [...this.#own.all(), ...reports];
+  }
+
+  #isInPeriod(atMs: number): boolean {
+    return atMs === UNDATED_MS || (atMs >= this.#period.fromMs && atMs <= this.#period.toMs);
+  }
+
+  #extendTo(atMs: number): void {
+    if (atMs === UNDATED_MS) return;
+    this.fromMs = Math.min(this.fromMs, atMs);
+    this.toMs = Math.max(this.toMs, atMs);
+  }
+}
+
+/** Without a time or a duration, equal lines can be different events. */
+function firstWriterOf(
+  seen: SeenLines,
+  { entry, happening, atMs, isStamped }: Line,
+  writer: number,
+  canBeSame: (other: number) => boolean,
+): number | undefined {
+  if (!isStamped && happening?.ms === undefined) return undefined;
+  const content = (): string => entry.message + JSON.stringify(entry.fields);
+  return seen.firstWriterOf(content, { atMs: Math.floor(atMs), kind: happening?.kind, writer }, canBeSame);
+}

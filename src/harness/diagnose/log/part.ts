@@ -1,0 +1,184 @@
+/** Finds etcd in one file, or in one section of a file, and passes on its lines and what others report of it. */
+import type { EventKind, Happening } from '../../judge/diagnosis/events.ts';
+import { authorOf } from './authors.ts';
+import { UNDATED_MS, type Collection, type Line } from './collection.ts';
+import { textOf } from './fields.ts';
+import { entryOf, type Entry } from './formats.ts';
+import { happeningOf } from './messages.ts';
+import { reportOf } from './reports.ts';
+import { lastTimeOf } from './times.ts';
+import { Unwrapper, type Unwrapped } from './wrappers.ts';
+import type { Whence, Writer } from './writers.ts';
+
+/** The lines of one program on one host, among which are lines of etcd. */
+interface Stream {
+  /** Then a structured line without a caller is from another program. */
+  hasCallers: boolean;
+  /** At their start, k3s and RKE2 run an etcd on a copy of the data for some seconds. */
+  isTemporary: boolean;
+  last?: { readonly writer: Writer; readonly atMs: number };
+}
+
+/** Other programs fail with the same words, so these do not show that etcd wrote a line. */
+const COMMON: readonly EventKind[] = ['warning', 'crash', 'stop', 'starting', 'disk-error'];
+/** The copy has the same data and is on the same disk. */
+const OF_COPY_TOO: readonly EventKind[] = ['corrupt', 'no-space', 'disk-error', 'crash', 'slow-sync'];
+
+/** Assumed: etcd shows itself before so many lines of note. Each can keep a whole chunk of its file in memory. */
+const MOST_WAITING = 400;
+/** Every time zone is a multiple of this from UTC. */
+const ZONE_STEP_MS = 900_000;
+
+export class Part {
+  /** Of etcd: all, and of those in the period, the new ones and those that came before. */
+  lines = 0;
+  newLines = 0;
+  repeated = 0;
+  reports = 0;
+  hasTemporaryEtcd = false;
+  /** A line of etcd that is cut or garbled. */
+  damaged: string | undefined;
+  readonly #whence: Whence;
+  readonly #into: Collection;
+  readonly #nowMs: number;
+  readonly #isNamed: boolean;
+  readonly #unwrapper = new Unwrapper();
+  readonly #streams = new Map<string, Stream>();
+  /** Lines of note in streams that have not shown etcd yet. */
+  #waiting: (Line & { readonly key: string; readonly raw: string })[] = [];
+  #isFirst = true;
+  #atMs = UNDATED_MS;
+  #hasExactTimes = false;
+  /** What the stamps without year and zone lack, known from a line of etcd that has both. */
+  #shiftMs: number | undefined;
+  #lastOfJournal: Unwrapped | undefined;
+  #unended: string | undefined;
+
+  /** `isNamed`: the user gave it as a log of etcd, so etcd's words count without a sign of who wrote them. */
+  constructor(whence: Whence, isNamed: boolean, into: Collection, nowMs: number) {
+    this.#whence = whence;
+    this.#isNamed = isNamed;
+    this.#into = into;
+    this.#nowMs = nowMs;
+  }
+
+  read(raw: string): void {
+    this.#unended = undefined;
+    const found = this.#unwrapper.read(raw);
+    if (found === undefined) return;
+    const { origin, program } = found;
+    const read = entryOf(found);
+    // `tail -c` starts in the middle of a line.
+    const entry = this.#isFirst && read.format === 'bare' ? { ...read, isDamaged: false } : read;
+    this.#isFirst = false;
+    if (program !== undefined) this.#lastOfJournal = found;
+    const key = origin === undefined && program === undefined ? '' : `${origin} ${program}`;
+    const [author, stream] = [authorOf(entry, program), this.#streams.get(key)];
+    const happening = author === 'other' ? undefined : happeningOf(entry);
+    const isTelling = happening !== undefined && !COMMON.includes(happening.kind);
+    if (author !== 'etcd') {
+      const isLogLine = entry.format !== 'bare' || program !== undefined || this.#isNamed;
+      const report = isLogLine && entry.isDamaged !== true ? reportOf(entry) : undefined;
+      if (report !== undefined && (report.kind === happening?.kind || !isTelling))
+        return this.#report(found, entry, report);
+      if (entry.message.includes('Starting temporary etcd')) this.#streamOf(key).isTemporary = true;
+      const lacksCaller = entry.format === 'zap' && entry.source === undefined && entry.isDamaged !== true;
+      if (author === 'other' || (lacksCaller && !isTelling && stream?.hasCallers === true)) return;
+      if ((entry.format === 'bare' || lacksCaller) && happening === undefined && entry.isDamaged !== true) {
+        if (stream === undefined || !('ts' in entry.fields)) return;
+      }
+      if (stream === undefined && !(isTelling && isLogLine)) {
+        if (happening === undefined && entry.isDamaged !== true) return;
+        if (this.#waiting.length >= MOST_WAITING) this.#waiting = this.#waiting.slice(MOST_WAITING / 2);
+        const atMs = entry.atMs ?? this.#roughMs(found) ?? this.#atMs;
+        this.#waiting.push({ entry, happening, whence: this.#whenceOf(found), atMs, isStamped: false, key, raw });
+        return;
+      }
+    }
+    const own = stream ?? this.#streamOf(key);
+    own.hasCallers ||= entry.format === 'zap' && entry.source !== undefined;
+    const atMs = this.#timeOfOwn(found, entry);
+    if (stream === undefined) this.#passWaiting(key, own, atMs);
+    const isStamped = entry.atMs !== undefined || found.roughStamp !== undefined;
+    this.#pass(own, { entry, happening, whence: this.#whenceOf(found), atMs, isStamped }, raw);
+    // Text does not show where it was cut, but etcd ends every line. With a level, a cut warning is still one.
+    if (entry.format === 'capnslog' && entry.level === undefined) this.#unended = raw;
+  }
+
+  /** Call it after the last line. */
+  end(): void {
+    this.damaged ??= this.#unended;
+    const journal = this.#lastOfJournal;
+    const endMs = journal && (this.#roughMs(journal) ?? journal.atMs);
+    if (endMs === undefined) return;
+    for (const { last } of this.#streams.values()) {
+      if (last !== undefined && last.atMs !== UNDATED_MS) this.#into.addSilence(last.writer, last.atMs, endMs);
+    }
+  }
+
+  #streamOf(key: string): Stream {
+    if (!this.#streams.has(key)) this.#streams.set(key, { hasCallers: false, isTemporary: false });
+    return this.#streams.get(key)!;
+  }
+
+  #whenceOf({ origin }: Unwrapped): Whence {
+    return origin === undefined ? this.#whence : { ...this.#whence, origin };
+  }
+
+  #passWaiting(key: string, stream: Stream, nextMs: number): void {
+    for (const line of this.#waiting.filter((one) => one.key === key)) {
+      const { format, source, isDamaged } = line.entry;
+      if (format === 'zap' && source === undefined && isDamaged !== true && stream.hasCallers) continue;
+      const isOwnTime = line.entry.atMs !== undefined || (line.atMs !== UNDATED_MS && this.#shiftMs === undefined);
+      this.#pass(stream, { ...line, atMs: isOwnTime ? line.atMs : nextMs }, line.raw);
+    }
+    this.#waiting = this.#waiting.filter((one) => one.key !== key);
+  }
+
+  #pass(stream: Stream, line: Line, raw: string): void {
+    const { entry, happening, atMs } = line;
+    if (entry.isDamaged === true) this.damaged ??= raw;
+    if (happening?.kind === 'start') stream.isTemporary = /etcd-tmp\b/.test(textOf(entry.fields['data-dir']) ?? '');
+    this.hasTemporaryEtcd ||= stream.isTemporary;
+    if (stream.isTemporary) {
+      if (happening === undefined || !OF_COPY_TOO.includes(happening.kind)) return;
+      this.reports++;
+      return this.#into.addReport({ ...line, happening }, false);
+    }
+    this.lines++;
+    const added = this.#into.addOwn(line);
+    if (added === undefined) return;
+    if (added.isNew) this.newLines++;
+    else this.repeated++;
+    if (atMs >= (stream.last?.atMs ?? -Infinity)) stream.last = { writer: added.writer, atMs };
+  }
+
+  #report(found: Unwrapped, entry: Entry, happening: Happening): void {
+    const roughMs = this.#roughMs(found);
+    const isRough = roughMs !== undefined && this.#shiftMs === undefined && (this.lines === 0 || this.#hasExactTimes);
+    // k0s and logrus write local time, so the stamp of the journal is better if its zone is known.
+    const stampMs = this.#shiftMs === undefined ? (entry.atMs ?? roughMs) : (roughMs ?? entry.atMs);
+    const line = { entry, happening, whence: this.#whenceOf(found), atMs: stampMs ?? this.#atMs };
+    if (!['stop', 'unit-start'].includes(happening.kind)) this.reports++;
+    this.#into.addReport({ ...line, isStamped: stampMs !== undefined }, isRough && entry.atMs === undefined);
+  }
+
+  #roughMs({ roughStamp }: Unwrapped): number | undefined {
+    const ms = roughStamp === undefined ? undefined : lastTimeOf(roughStamp, this.#nowMs);
+    return ms === undefined ? undefined : ms + (this.#shiftMs ?? 0);
+  }
+
+  #timeOfOwn(found: Unwrapped, { atMs, format }: Entry): number {
+    this.#hasExactTimes ||= atMs !== undefined;
+    if (atMs !== undefined && this.#shiftMs === undefined) {
+      const roughMs = this.#roughMs(found);
+      if (roughMs !== undefined) this.#shiftMs = Math.round((atMs - roughMs) / ZONE_STEP_MS) * ZONE_STEP_MS;
+    }
+    const isComparable = !this.#hasExactTimes || this.#shiftMs !== undefined;
+    const stampMs = atMs ?? (isComparable ? this.#roughMs(found) : undefined) ?? this.#atMs;
+    // Raft in etcd 3.4 and the journal write whole seconds. Such a line still comes after the one above it.
+    const isWhole = format !== 'zap' || atMs === undefined;
+    const isSameSecond = stampMs !== UNDATED_MS && isWhole && stampMs === this.#atMs - (this.#atMs % 1_000);
+    return (this.#atMs = isSameSecond ? this.#atMs + 0.01 : stampMs);
+  }
+}

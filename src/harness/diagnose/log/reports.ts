@@ -1,0 +1,43 @@
+/** What other programs say about etcd. Source: the logs and the code of k3s, RKE2, k0s, systemd and Kubernetes. */
+import type { EventKind, Happening } from '../../judge/diagnosis/events.ts';
+import { textOf } from './fields.ts';
+import type { Entry } from './formats.ts';
+
+/** The units whose process is etcd or its parent. That of RKE2 is not: its etcd is a pod. */
+const UNIT = String.raw`(?:etcd|k3s|k0scontroller)(?:@[\w.-]+)?\.service`;
+const TITLE = String.raw`(?:${UNIT}|etcd(?:$|\.\.\.|\.$| - | key| serv)|Lightweight Kubernetes|k0s - )`;
+
+/** The first that matches counts. */
+const REPORTS: readonly (readonly [RegExp, EventKind])[] = [
+  [/^Alarms? .{0,60}disarmed|^\w{4}\[\d+\] Alarms? .{0,60}disarmed/, 'alarm-cleared'],
+  [/database space exceeded|alarm: ?NOSPACE|Alarm on etcd .{0,40}NOSPACE/i, 'no-space'],
+  [/etcdserver: corrupt cluster|alarm: ?CORRUPT|Alarm on etcd .{0,40}CORRUPT/i, 'corrupt'],
+  [new RegExp(`^Stopping ${TITLE}`, 'i'), 'stop'],
+  [new RegExp(`^Start(?:ing|ed) ${TITLE}`, 'i'), 'unit-start'],
+  [/Killed process \d+ \((?:etcd|k3s|k3s-server)\)/, 'crash'],
+  [new RegExp(`^${UNIT}: Main process exited.{0,40}(?:KILL|SEGV|ABRT|BUS)`), 'crash'],
+  // The kubelet doubles its wait from 10 s. The first two steps also occur after a reboot.
+  [/back-off (?:40s|\dm\d+s) restarting failed container=etcd /i, 'back-off'],
+  [new RegExp(`^${UNIT}: Failed|^Failed to start ${TITLE}`, 'i'), 'warning'],
+  [/etcdserver: (?:request timed out|no leader|too many)|Container etcd failed liveness probe/, 'warning'],
+  [/Errors present on etcd|Failed to check local etcd status|ETCD join failed|etcd error: /, 'warning'],
+];
+
+/** Most lines of a journal have none of these words. */
+const ABOUT_ETCD = /etcd|k3s|k0s|alarm|Lightweight K|database space/i;
+
+export function reportOf({ message, fields }: Entry): Happening | undefined {
+  const error = textOf(fields['error'] ?? fields['err']);
+  const text = (error === undefined ? message : `${message}: ${error}`).slice(0, 4_000);
+  if (fields['component'] === 'etcd' && /^(?:Failed to wait for process|Process exited)/.test(text)) {
+    return { kind: 'crash', text };
+  }
+  // A database file holds events of Kubernetes, with any words.
+  if (!ABOUT_ETCD.test(text) || text.includes('\0')) return undefined;
+  for (const [pattern, kind] of REPORTS) {
+    const at = text.search(pattern);
+    // The line is shown shortened, so it must start near what it reports.
+    if (at !== -1) return { kind, text: at < 100 ? text : `…${text.slice(text.lastIndexOf(' ', at) + 1)}` };
+  }
+  return undefined;
+}

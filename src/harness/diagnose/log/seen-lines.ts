@@ -1,0 +1,71 @@
+/** Recognizes the lines that a log has twice, or that a copy of it repeats, in bounded memory. */
+import type { EventKind } from '../../judge/diagnosis/events.ts';
+
+/** The table takes 10 MB, and stays half empty. */
+const SLOTS = 2 ** 20;
+const MOST_LINES = SLOTS / 2;
+
+interface Span {
+  fromMs: number;
+  toMs: number;
+  readonly writer: number;
+}
+
+export class SeenLines {
+  readonly #hashes = new Float64Array(SLOTS);
+  readonly #writers = new Uint16Array(SLOTS);
+  #count = 0;
+  #lastMs = -Infinity;
+  /** Of the lines that the full table did not take, only the times are known. */
+  readonly #beyond = new Map<EventKind | undefined, Span>();
+  #isInCopy = false;
+
+  /**
+   * The writer that had this line before, or undefined if it is new. Two members can log the same in the same
+   * millisecond, so `canBeSame` must agree.
+   */
+  firstWriterOf(
+    line: () => string,
+    about: { readonly atMs: number; readonly kind: EventKind | undefined; readonly writer: number },
+    canBeSame: (writer: number) => boolean,
+  ): number | undefined {
+    const { atMs, kind, writer } = about;
+    const isFull = this.#count >= MOST_LINES;
+    if (!isFull || atMs <= this.#lastMs) {
+      const hash = hashOf(line(), atMs);
+      let slot = hash % SLOTS;
+      for (; this.#hashes[slot] !== 0; slot = (slot + 1) % SLOTS) {
+        if (this.#hashes[slot] !== hash || !canBeSame(this.#writers[slot]!)) continue;
+        this.#isInCopy = true;
+        return this.#writers[slot];
+      }
+      if (!isFull) {
+        this.#hashes[slot] = hash;
+        this.#writers[slot] = writer;
+        this.#count++;
+        this.#lastMs = Math.max(this.#lastMs, atMs);
+        this.#isInCopy = false;
+        return undefined;
+      }
+    }
+    // A copy that has reached the end of the table goes on as far as its original.
+    const span = this.#beyond.get(kind) ?? { fromMs: Infinity, toMs: -Infinity, writer };
+    if (this.#isInCopy && atMs >= span.fromMs && atMs <= span.toMs && canBeSame(span.writer)) return span.writer;
+    this.#isInCopy = false;
+    span.fromMs = Math.min(span.fromMs, atMs);
+    span.toMs = Math.max(span.toMs, atMs);
+    this.#beyond.set(kind, span);
+    return undefined;
+  }
+}
+
+/** 52 bits of two multiplicative hashes, and never 0. */
+function hashOf(text: string, atMs: number): number {
+  let [low, high] = [atMs | 0, (atMs / 2 ** 32) | 0];
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    low = Math.imul(low ^ code, 0x01000193);
+    high = Math.imul(high ^ code, 0x5bd1e995) ^ (high >>> 15);
+  }
+  return (high >>> 12) * 2 ** 32 + ((low ^ (low >>> 16)) >>> 0) + 1;
+}

@@ -1,0 +1,41 @@
+/** Reads the time stamps of logs. All times are in ms since 1970. */
+
+const TIME = /(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z| ?[+-]\d\d:?\d\d)?/;
+/** The most common stamp, which is read faster. */
+const UTC_TIME = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
+const KIBANA_TIME = /^(\w{3} \d\d?, \d{4}) @ ([\d:.]+)$/;
+
+const DAY_MS = 86_400_000;
+/** The year 2286. A larger number is in a smaller unit. */
+const LATEST_S = 1e10;
+
+/** From the first date in a text, or from a number of s, ms, µs or ns since 1970. Without a zone it is UTC. */
+export function timeOf(stamp: unknown): number | undefined {
+  if (typeof stamp === 'number') {
+    const perS = [1, 1e3, 1e6, 1e9].find((unit) => stamp / unit < LATEST_S);
+    return perS === undefined || stamp <= 0 ? undefined : (stamp / perS) * 1_000;
+  }
+  if (typeof stamp !== 'string') return undefined;
+  if (UTC_TIME.test(stamp)) return Date.parse(stamp) || undefined;
+  if (/^\d{10,19}(?:\.\d+)?$/.test(stamp)) return timeOf(Number(stamp));
+  const [, day, time] = KIBANA_TIME.exec(stamp) ?? [];
+  if (day !== undefined) return Date.parse(`${day} ${time} UTC`) || undefined;
+  const found = TIME.exec(stamp);
+  if (found === null) return undefined;
+  const [, year, month, date, clock, fraction = '0', zone = 'Z'] = found;
+  return Date.parse(`${year}-${month}-${date}T${clock}.${fraction}${zone.trim()}`) || undefined;
+}
+
+/** For a stamp without year and zone, such as `Mar 4 10:00:00`: the last such time that has come in any zone. */
+export function lastTimeOf(stamp: string, nowMs: number): number | undefined {
+  const latestMs = nowMs + DAY_MS;
+  const year = new Date(latestMs).getUTCFullYear();
+  const inYear = (one: number): number => Date.parse(`${stamp.replace(/ (?=\d\d:)/, ` ${one} `)} UTC`);
+  return [year, year - 1].map(inYear).find((ms) => ms <= latestMs);
+}
+
+/** The same day and time, in the year that brings it closest to `nearMs`. */
+export function inYearOf(ms: number, nearMs: number): number {
+  const date = new Date(ms);
+  return date.setUTCFullYear(date.getUTCFullYear() + Math.round((nearMs - ms) / (365.25 * DAY_MS)));
+}

@@ -1,0 +1,186 @@
+/** Takes off what collected a log: the journal, CRI, Docker, kubectl, k0s, and the exports of log stores. */
+import { stripVTControlCharacters } from 'node:util';
+import { LONGEST_LINE } from '../lines.ts';
+import { cellsOf, firstText, logfmtOf, objectOf, textOf, unquoted, type Fields } from './fields.ts';
+import { timeOf } from './times.ts';
+
+export interface Unwrapped {
+  /** What the program wrote. */
+  text: string;
+  /** The named values beside `text`, if that is the message of a structured line. */
+  fields?: Fields | undefined;
+  /** Since 1970, as the collector saw it. */
+  atMs?: number | undefined;
+  /** A stamp without year and zone, such as `Mar 4 10:00:00`. */
+  roughStamp?: string | undefined;
+  /** The host or pod, in a log that may have several. */
+  origin?: string | undefined;
+  /** The program or container. */
+  program?: string | undefined;
+}
+
+const CRI = /^(\d\S{19,39}) std(?:err|out) ([FP])(?: |$)/;
+const SYSLOG =
+  /^(?:(\S{2,5} +\d\d? \d\d:\d\d:\d\d(?:\.\d+)?)|(\d{4}-\S+|\w{3} \d{4}-\S+ \S+ \w+)|\[ *[\d.]+\]) (?!fatal |panic:)(?:([\w.-]{2,}) ([\w.@/()-]+)(?:\[\d+\])?|([\w.@/-]+)\[\d+\]):(?: |$)/;
+/** `talosctl logs`, `docker compose logs` or goreman, and `kubectl logs --prefix`. */
+const ORIGIN =
+  /^(?:([\w.:-]{1,253}): (?=\{"|\d{4}-)|(\d[\d.]{6,14}): |(?:[\d:]{8} +)?([\w.-]{2,253}) +\| |\[pod\/([^/]{1,253})\/([^\]]{1,253})\] )/;
+/** `--timestamps` of kubectl and Docker. zap's console format has its level after the time. */
+const STAMP = /^(\d{4}-\d\d-\d\dT\S{8,30}) (?!\s*(?:debug|info|warn|error|d?panic|fatal)\s+(?!error:))/i;
+const LOGFMT = /^(?:time|ts|level|caller|msg)=/;
+const QUOTED_ZAP = /\{ ?(\\"|"")(?:level|ts|caller|msg)\1:/;
+const KLOG = /^[IWEF](\d\d)(\d\d) (\d\d:\d\d:\d\d\.\d+) /;
+
+/** Docker splits lines at 16 KiB. */
+const DOCKER_PART_LENGTH = 16_000;
+/** Assumed: a header of a table comes after at most this many lines of title. */
+const HEADER_WITHIN_LINES = 10;
+const MOST_LAYERS = 6;
+
+/** The names under which log shippers and stores keep each value, the most reliable first. */
+const NAMES = {
+  text: 'msg log MESSAGE message line Line textPayload _raw _msg body Body content Content Message @message'.split(' '),
+  level: 'level lvl log.level log_level loglevel severity severity_text SeverityText Level'.split(' '),
+  time: 'ts time timestamp @timestamp __REALTIME_TIMESTAMP _time Timestamp Time date Date'.split(' '),
+  pod: ['pod_name', 'pod', 'kubernetes.pod_name', 'kubernetes.pod.name'],
+  host: ['_HOSTNAME', 'hostname', 'host', 'Host', 'host.name', 'node', 'instance'],
+  program: 'SYSLOG_IDENTIFIER _COMM container_name kubernetes.container_name container component'.split(' '),
+  nested:
+    '_source result attributes fields jsonPayload log_processed log message resource labels kubernetes metadata'.split(
+      ' ',
+    ),
+};
+
+/** Reads the lines of one file or section, in order. */
+export class Unwrapper {
+  #lines = 0;
+  #table: { readonly separator: string; readonly columns: readonly string[] } | undefined;
+  /** The start of a line that the container runtime has split. */
+  #split = '';
+  /** The lines so far of indented JSON, as jq prints it. */
+  #indented: { readonly depth: number; json: string } | undefined;
+
+  /** Undefined for an empty line, a header, and a part of a longer entry. */
+  read(raw: string): Unwrapped | undefined {
+    // Text that was copied from a page has no-break spaces.
+    const clean = (raw.includes('\u001b') ? stripVTControlCharacters(raw) : raw).replaceAll('\u00a0', ' ');
+    const line = this.#joinIndented(clean);
+    if (line === '' || (this.#lines++ < HEADER_WITHIN_LINES && this.#isHeader(line))) return undefined;
+    const found: Unwrapped = { text: line };
+    if (this.#table !== undefined && !line.startsWith('{')) this.#openRow(found, this.#table);
+    for (let layers = 0; layers < MOST_LAYERS; layers++) if (!this.#peel(found)) break;
+    return found.text === '' ? undefined : found;
+  }
+
+  #joinIndented(line: string): string {
+    const [text, open] = [line.trim(), this.#indented];
+    // A space at the end of a split line belongs to it.
+    if (open === undefined && text !== '{') return line.endsWith(' ') && CRI.test(line) ? line : text;
+    const depth = line.search(/\S/);
+    if (open !== undefined && depth === -1) return '';
+    if (open !== undefined && depth > open.depth && open.json.length < LONGEST_LINE) {
+      open.json += text;
+      return '';
+    }
+    this.#indented = text === '{' ? { depth, json: text } : undefined;
+    return open !== undefined && text.startsWith('}') ? `${open.json}}` : text === '{' ? '' : text;
+  }
+
+  #isHeader(line: string): boolean {
+    const separator = /[,;\t]/.exec(line)?.[0];
+    if (separator === undefined || line.length > 4_000 || line.includes('{')) return false;
+    const columns = cellsOf(line, separator);
+    if (!columns.some((name) => NAMES.text.includes(name))) return false;
+    this.#table = { separator, columns };
+    return true;
+  }
+
+  #openRow(found: Unwrapped, { separator, columns }: { separator: string; columns: readonly string[] }): void {
+    const cells = cellsOf(found.text, separator);
+    // A row with more cells has a log line without quotes, which is still found in the whole row.
+    if (cells.length > columns.length) return;
+    const filled = cells.flatMap((cell, i) => (cell === '' ? [] : [[columns[i]!, cell] as const]));
+    this.#open(found, Object.fromEntries(filled));
+  }
+
+  /** Returns whether it took off a layer. */
+  #peel(found: Unwrapped): boolean {
+    const { text } = found;
+    const json = text.startsWith('{') ? objectOf(text.endsWith(',') ? text.slice(0, -1) : text) : undefined;
+    if (json !== undefined) return this.#open(found, json);
+    if (LOGFMT.test(text)) return this.#open(found, logfmtOf(text));
+    const head = text.slice(0, 400);
+    const cut = (prefix: string, about: Omit<Unwrapped, 'text'>): true => {
+      found.text = text.slice(prefix.length);
+      found.fields = undefined;
+      found.atMs ??= about.atMs;
+      found.roughStamp ??= about.roughStamp;
+      found.origin ??= about.origin;
+      found.program ??= about.program;
+      return true;
+    };
+    const cri = CRI.exec(head);
+    if (cri !== null) return cut(cri[0], { atMs: timeOf(cri[1]) }) && this.#joinSplit(found, cri[2] === 'F');
+    const log = SYSLOG.exec(head);
+    if (log !== null)
+      return cut(log[0], { roughStamp: log[1], atMs: timeOf(log[2]), origin: log[3], program: log[4] ?? log[5] });
+    const from = ORIGIN.exec(head);
+    if (from !== null) return cut(from[0], { origin: from.slice(1, 5).find(Boolean), program: from[5] });
+    const stamp = STAMP.exec(head);
+    if (stamp !== null) return cut(stamp[0], { atMs: timeOf(stamp[1]) });
+    // Old versions of minikube start every line so, and a mail quotes with the other.
+    if (/^[*>] /.test(head)) return cut('* ', {});
+    const [, month, day, time] = KLOG.exec(head) ?? [];
+    if (month !== undefined) found.roughStamp ??= `${month}/${day} ${time}`;
+    // What Kubernetes quotes of etcd, such as its last lines, is cut.
+    const quoted = month === undefined && !head.includes('{"level"') ? QUOTED_ZAP.exec(head) : null;
+    if (quoted === null) return false;
+    const rest = text.slice(quoted.index);
+    found.text = (quoted[1] === '""' ? cellsOf(`"${rest}`, ',')[0]! : unquoted(rest)).trim();
+    return true;
+  }
+
+  /** Goes on with the message of a structured line. */
+  #open(found: Unwrapped, record: Fields): boolean {
+    const message = textOf(record['msg']);
+    if (message !== undefined && 'level' in record && 'ts' in record && !message.startsWith('{')) {
+      // zap's own line. There, `host` is not the writer.
+      found.text = message;
+      found.fields = record;
+      found.origin ??= firstText(flattened(record), NAMES.pod);
+      return false;
+    }
+    const all = flattened(record);
+    const bytes = all['MESSAGE'];
+    // The journal writes a message with control characters as a list of bytes.
+    const text = Array.isArray(bytes)
+      ? stripVTControlCharacters(Buffer.from(bytes.filter((byte) => typeof byte === 'number')).toString())
+      : firstText(all, NAMES.text);
+    if (text === undefined) return false;
+    const level = firstText(all, NAMES.level);
+    found.text = text;
+    found.fields = level === undefined && !('caller' in all) ? undefined : { ...all, level };
+    found.atMs = timeOf(all[NAMES.time.find((name) => name in all) ?? '']) ?? found.atMs;
+    found.origin ??= firstText(all, NAMES.pod) ?? firstText(all, NAMES.host);
+    found.program = firstText(all, NAMES.program) ?? found.program;
+    if ('caller' in all && !text.startsWith('{')) return false;
+    return this.#joinSplit(found, !('log' in all) || text.length < DOCKER_PART_LENGTH || text.endsWith('\n'));
+  }
+
+  #joinSplit(found: Unwrapped, isWhole: boolean): boolean {
+    const text = this.#split + found.text;
+    this.#split = isWhole || text.length > LONGEST_LINE ? '' : text;
+    found.text = this.#split === '' ? text.trim() : '';
+    return found.text !== '';
+  }
+}
+
+/** Stores put etcd's fields, or those about its pod, one or two levels down. */
+function flattened(record: Fields): Fields {
+  let all = record;
+  for (const name of NAMES.nested) {
+    const inner = all[name];
+    if (typeof inner === 'object' && inner !== null && !Array.isArray(inner)) all = { ...all, ...inner };
+  }
+  return all;
+}
