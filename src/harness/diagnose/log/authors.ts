@@ -3,7 +3,7 @@ import type { Entry } from './formats.ts';
 
 /** Packages that only etcd has. Its Raft library and its client both have a folder `v3@VERSION`. */
 const OWN =
-  /^(?:etcd(?:server|main|http)|embed|rafthttp|raft|mvcc|wal|v[23](?:rpc|compactor|alarm|discovery|http|auth|stats)|traceutil|snap)(?:\/|$)|^(?:raft|v3)@[^/]+\/(?:raft|node|log|log_unstable)\.go|^membership\/cluster\.go/;
+  /^(?:etcd(?:server|main|http|mark)|embed|rafthttp|raft|mvcc|wal|v[23](?:rpc|compactor|alarm|discovery|http|auth|stats)|traceutil|snap)(?:\/|$)|^(?:raft|v3)@[^/]+\/(?:raft|node|log|log_unstable)\.go|^membership\/cluster\.go/;
 /** Its packages with names that other programs use too. */
 const SHARED =
   /^(?:api|apply|auth|backend|bbolt@[^/]+|cindex|compactor|config|discovery|fileutil|flags|grpc\w*|http|lease|membership|netutil|notify|osutil|pkg|read|runtime|schedule|schema|storage|transport|txn|v3@[^/]+|verify|version|wait|zapgrpc)(?:\/|$)/;

@@ -35,8 +35,8 @@ export class Collection {
   fromMs = Infinity;
   toMs = -Infinity;
   readonly #period: Period;
-  readonly #seen = new SeenLines();
-  readonly #seenReports = new SeenLines();
+  readonly #seen = new SeenLines(2 ** 19);
+  readonly #seenReports = new SeenLines(2 ** 14);
   readonly #own = new Tally();
   readonly #reports = new Tally();
   readonly #reporters = new Map<string, Reporter & { readonly index: number }>();
@@ -71,10 +71,15 @@ export class Collection {
     this.#reports.add(this.#reporters.get(key)!.index, atMs, happening);
   }
 
-  /** The journal that held the lines of this writer goes on without them. */
-  addSilence(writer: Writer, fromMs: number, toMs: number): void {
-    const ms = Math.min(toMs, this.#period.toMs) - fromMs;
-    if (ms > 0) this.#own.add(writer.index, fromMs, { kind: 'silence', ms });
+  /** The log of a writer begins during a start. */
+  addStarting(writer: Writer, atMs: number): void {
+    this.#own.add(writer.index, atMs, { kind: 'starting' });
+  }
+
+  /** The last line of a writer in a file. A journal can go on without it, until `journalEndMs`. */
+  addEnd(writer: Writer, atMs: number, journalEndMs = atMs): void {
+    const ms = Math.max(0, Math.min(journalEndMs, this.#period.toMs) - atMs);
+    this.#own.add(writer.index, atMs, { kind: 'log-end', ms });
   }
 
   /** Call it once, after the last line. */

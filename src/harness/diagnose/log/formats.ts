@@ -88,7 +88,8 @@ function zapEntry(message: string | undefined, fields: Fields, collectedMs: numb
     source: textOf(fields['caller']),
     level,
     atMs: timeOf(fields['ts']) ?? collectedMs,
-    isDamaged: level === undefined || message === undefined,
+    // Other programs have JSON lines without a level.
+    isDamaged: (level === undefined || message === undefined) && 'caller' in fields,
   };
 }
 

@@ -16,13 +16,17 @@ interface Stream {
   hasCallers: boolean;
   /** At their start, k3s and RKE2 run an etcd on a copy of the data for some seconds. */
   isTemporary: boolean;
+  /** It has shown a start or a stop. Before that, a later line of a start means that it began during one. */
+  hasTurned: boolean;
+  firstMs?: number;
   last?: { readonly writer: Writer; readonly atMs: number };
 }
 
 /** Other programs fail with the same words, so these do not show that etcd wrote a line. */
 const COMMON: readonly EventKind[] = ['warning', 'crash', 'stop', 'starting', 'disk-error'];
+const TURNS: readonly EventKind[] = ['start', 'starting', 'stop'];
 /** The copy has the same data and is on the same disk. */
-const OF_COPY_TOO: readonly EventKind[] = ['corrupt', 'no-space', 'disk-error', 'crash', 'slow-sync'];
+const OF_COPY_TOO: readonly EventKind[] = ['corrupt', 'no-space', 'disk-error', 'slow-sync'];
 
 /** Assumed: etcd shows itself before so many lines of note. Each can keep a whole chunk of its file in memory. */
 const MOST_WAITING = 400;
@@ -75,23 +79,19 @@ export class Part {
     const key = origin === undefined && program === undefined ? '' : `${origin} ${program}`;
     const [author, stream] = [authorOf(entry, program), this.#streams.get(key)];
     const happening = author === 'other' ? undefined : happeningOf(entry);
-    const isTelling = happening !== undefined && !COMMON.includes(happening.kind);
     if (author !== 'etcd') {
+      // In a folder, plain text can be a manual that quotes etcd's errors.
       const isLogLine = entry.format !== 'bare' || program !== undefined || this.#isNamed;
-      const report = isLogLine && entry.isDamaged !== true ? reportOf(entry) : undefined;
-      if (report !== undefined && (report.kind === happening?.kind || !isTelling))
-        return this.#report(found, entry, report);
-      if (entry.message.includes('Starting temporary etcd')) this.#streamOf(key).isTemporary = true;
-      const lacksCaller = entry.format === 'zap' && entry.source === undefined && entry.isDamaged !== true;
-      if (author === 'other' || (lacksCaller && !isTelling && stream?.hasCallers === true)) return;
-      if ((entry.format === 'bare' || lacksCaller) && happening === undefined && entry.isDamaged !== true) {
-        if (stream === undefined || !('ts' in entry.fields)) return;
-      }
-      if (stream === undefined && !(isTelling && isLogLine)) {
-        if (happening === undefined && entry.isDamaged !== true) return;
+      const canReport = isLogLine && (author === 'other' || entry.source === undefined);
+      const report = canReport ? reportOf(entry, program) : undefined;
+      if (report !== undefined) return this.#report(found, entry, report);
+      if (entry.message.startsWith('Starting temporary etcd')) this.#streamOf(key).isTemporary = true;
+      if (author === 'other' || !canBeOwn(entry, happening, stream)) return;
+      if (stream === undefined && !this.#showsEtcd(entry, happening, program)) {
         if (this.#waiting.length >= MOST_WAITING) this.#waiting = this.#waiting.slice(MOST_WAITING / 2);
         const atMs = entry.atMs ?? this.#roughMs(found) ?? this.#atMs;
-        this.#waiting.push({ entry, happening, whence: this.#whenceOf(found), atMs, isStamped: false, key, raw });
+        const isStamped = entry.atMs !== undefined;
+        this.#waiting.push({ entry, happening, whence: this.#whenceOf(found), atMs, isStamped, key, raw });
         return;
       }
     }
@@ -110,14 +110,20 @@ export class Part {
     this.damaged ??= this.#unended;
     const journal = this.#lastOfJournal;
     const endMs = journal && (this.#roughMs(journal) ?? journal.atMs);
-    if (endMs === undefined) return;
     for (const { last } of this.#streams.values()) {
-      if (last !== undefined && last.atMs !== UNDATED_MS) this.#into.addSilence(last.writer, last.atMs, endMs);
+      if (last !== undefined && last.atMs !== UNDATED_MS) this.#into.addEnd(last.writer, last.atMs, endMs);
     }
   }
 
+  /** Whether its words alone show that etcd wrote it. containerd and Docker keep their data in bbolt too. */
+  #showsEtcd({ format, source }: Entry, happening: Happening | undefined, program: string | undefined): boolean {
+    if (happening === undefined || COMMON.includes(happening.kind)) return false;
+    if (this.#isNamed && (program === undefined || program === 'etcd')) return true;
+    return happening.kind !== 'corrupt' && format !== 'bare' && (source !== undefined || program === undefined);
+  }
+
   #streamOf(key: string): Stream {
-    if (!this.#streams.has(key)) this.#streams.set(key, { hasCallers: false, isTemporary: false });
+    if (!this.#streams.has(key)) this.#streams.set(key, { hasCallers: false, isTemporary: false, hasTurned: false });
     return this.#streams.get(key)!;
   }
 
@@ -127,8 +133,7 @@ export class Part {
 
   #passWaiting(key: string, stream: Stream, nextMs: number): void {
     for (const line of this.#waiting.filter((one) => one.key === key)) {
-      const { format, source, isDamaged } = line.entry;
-      if (format === 'zap' && source === undefined && isDamaged !== true && stream.hasCallers) continue;
+      if (!canBeOwn(line.entry, line.happening, stream)) continue;
       const isOwnTime = line.entry.atMs !== undefined || (line.atMs !== UNDATED_MS && this.#shiftMs === undefined);
       this.#pass(stream, { ...line, atMs: isOwnTime ? line.atMs : nextMs }, line.raw);
     }
@@ -141,13 +146,18 @@ export class Part {
     if (happening?.kind === 'start') stream.isTemporary = /etcd-tmp\b/.test(textOf(entry.fields['data-dir']) ?? '');
     this.hasTemporaryEtcd ||= stream.isTemporary;
     if (stream.isTemporary) {
-      if (happening === undefined || !OF_COPY_TOO.includes(happening.kind)) return;
+      const isFatal = happening?.kind === 'crash' && entry.format === 'zap';
+      if (happening === undefined || !(isFatal || OF_COPY_TOO.includes(happening.kind))) return;
       this.reports++;
       return this.#into.addReport({ ...line, happening }, false);
     }
     this.lines++;
-    const added = this.#into.addOwn(line);
+    const added = this.#into.addOwn(happening?.kind === 'starting' ? { ...line, happening: undefined } : line);
     if (added === undefined) return;
+    stream.firstMs ??= atMs;
+    if (happening?.kind === 'starting' && !stream.hasTurned)
+      this.#into.addStarting(added.writer, Math.min(stream.firstMs, atMs));
+    stream.hasTurned ||= happening !== undefined && TURNS.includes(happening.kind);
     if (added.isNew) this.newLines++;
     else this.repeated++;
     if (atMs >= (stream.last?.atMs ?? -Infinity)) stream.last = { writer: added.writer, atMs };
@@ -181,4 +191,14 @@ export class Part {
     const isSameSecond = stampMs !== UNDATED_MS && isWhole && stampMs === this.#atMs - (this.#atMs % 1_000);
     return (this.#atMs = isSameSecond ? this.#atMs + 0.01 : stampMs);
   }
+}
+
+/** For a line without a package of etcd's own. `stream` is undefined while it has not shown etcd. */
+function canBeOwn(entry: Entry, happening: Happening | undefined, stream: Stream | undefined): boolean {
+  const { format, source, isDamaged } = entry;
+  if (isDamaged === true) return true;
+  if (happening === undefined)
+    return stream !== undefined && format !== 'bare' && (source !== undefined || !stream.hasCallers);
+  const lacksCaller = format === 'zap' && source === undefined && stream?.hasCallers === true;
+  return !lacksCaller || !(COMMON.includes(happening.kind) || happening.kind === 'corrupt');
 }

@@ -26,18 +26,19 @@ const REPORTS: readonly (readonly [RegExp, EventKind])[] = [
 /** Most lines of a journal have none of these words. */
 const ABOUT_ETCD = /etcd|k3s|k0s|alarm|Lightweight K|database space/i;
 
-export function reportOf({ message, fields }: Entry): Happening | undefined {
+export function reportOf({ message, fields, level }: Entry, program: string | undefined): Happening | undefined {
   const error = textOf(fields['error'] ?? fields['err']);
   const text = (error === undefined ? message : `${message}: ${error}`).slice(0, 4_000);
   if (fields['component'] === 'etcd' && /^(?:Failed to wait for process|Process exited)/.test(text)) {
     return { kind: 'crash', text };
   }
   // A database file holds events of Kubernetes, with any words.
-  if (!ABOUT_ETCD.test(text) || text.includes('\0')) return undefined;
-  for (const [pattern, kind] of REPORTS) {
+  if (text.includes('\0')) return undefined;
+  for (const [pattern, kind] of ABOUT_ETCD.test(text) ? REPORTS : []) {
     const at = text.search(pattern);
     // The line is shown shortened, so it must start near what it reports.
     if (at !== -1) return { kind, text: at < 100 ? text : `…${text.slice(text.lastIndexOf(' ', at) + 1)}` };
   }
-  return undefined;
+  // When k3s gives up, the etcd in its process ends too.
+  return level === 'f' && (program === 'k3s' || /\betcd\b/.test(text)) ? { kind: 'warning', text } : undefined;
 }

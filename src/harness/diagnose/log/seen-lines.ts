@@ -1,10 +1,6 @@
 /** Recognizes the lines that a log has twice, or that a copy of it repeats, in bounded memory. */
 import type { EventKind } from '../../judge/diagnosis/events.ts';
 
-/** The table takes 10 MB, and stays half empty. */
-const SLOTS = 2 ** 20;
-const MOST_LINES = SLOTS / 2;
-
 interface Span {
   fromMs: number;
   toMs: number;
@@ -12,13 +8,19 @@ interface Span {
 }
 
 export class SeenLines {
-  readonly #hashes = new Float64Array(SLOTS);
-  readonly #writers = new Uint16Array(SLOTS);
+  readonly #hashes: Float64Array;
+  readonly #writers: Uint16Array;
   #count = 0;
   #lastMs = -Infinity;
   /** Of the lines that the full table did not take, only the times are known. */
   readonly #beyond = new Map<EventKind | undefined, Span>();
   #isInCopy = false;
+
+  /** Each line takes 20 bytes, because the table stays half empty. */
+  constructor(mostLines: number) {
+    this.#hashes = new Float64Array(2 * mostLines);
+    this.#writers = new Uint16Array(2 * mostLines);
+  }
 
   /**
    * The writer that had this line before, or undefined if it is new. Two members can log the same in the same
@@ -30,11 +32,12 @@ export class SeenLines {
     canBeSame: (writer: number) => boolean,
   ): number | undefined {
     const { atMs, kind, writer } = about;
-    const isFull = this.#count >= MOST_LINES;
+    const slots = this.#hashes.length;
+    const isFull = 2 * this.#count >= slots;
     if (!isFull || atMs <= this.#lastMs) {
       const hash = hashOf(line(), atMs);
-      let slot = hash % SLOTS;
-      for (; this.#hashes[slot] !== 0; slot = (slot + 1) % SLOTS) {
+      let slot = hash % slots;
+      for (; this.#hashes[slot] !== 0; slot = (slot + 1) % slots) {
         if (this.#hashes[slot] !== hash || !canBeSame(this.#writers[slot]!)) continue;
         this.#isInCopy = true;
         return this.#writers[slot];

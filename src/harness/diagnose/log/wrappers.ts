@@ -90,15 +90,16 @@ export class Unwrapper {
     const separator = /[,;\t]/.exec(line)?.[0];
     if (separator === undefined || line.length > 4_000 || line.includes('{')) return false;
     const columns = cellsOf(line, separator);
-    if (!columns.some((name) => NAMES.text.includes(name))) return false;
+    if (line.includes('":') || !columns.some((name) => NAMES.text.includes(name))) return false;
+    if (!columns.every((name) => /^[\w@.() /-]{0,100}$/.test(name))) return false;
     this.#table = { separator, columns };
     return true;
   }
 
   #openRow(found: Unwrapped, { separator, columns }: { separator: string; columns: readonly string[] }): void {
     const cells = cellsOf(found.text, separator);
-    // A row with more cells has a log line without quotes, which is still found in the whole row.
-    if (cells.length > columns.length) return;
+    // Such a row lacks the quotes around its log line, which is still found in the whole row.
+    if (cells.length > columns.length || (cells.length < columns.length && !found.text.includes('"'))) return;
     const filled = cells.flatMap((cell, i) => (cell === '' ? [] : [[columns[i]!, cell] as const]));
     this.#open(found, Object.fromEntries(filled));
   }

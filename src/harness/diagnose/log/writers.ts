@@ -105,10 +105,12 @@ function agree(a: string | undefined, b: string | undefined): boolean {
 
 /** The kubelet keeps the logs of a pod in `NAMESPACE_POD_UID/etcd/N.log`, and links them as `POD_NAMESPACE_etcd-ID.log`. */
 const OF_POD = /(?:^|\/)(?:[^/_]+_([^/_]+)_[\da-f-]+\/etcd\/\d+|([^/_]+)_[^/_]+_etcd-[\da-f]+)\.log[^/]*$/;
+/** OpenShift's must-gather. */
+const GATHERED = /\/pods\/([^/]+)\/etcd\/etcd\/logs\//;
 
 /** logrotate adds a number or a date. */
 export function placeOf(file: string): string {
   if (file === '-') return 'the member';
-  const pod = OF_POD.exec(file)?.slice(1).find(Boolean);
+  const pod = (OF_POD.exec(file) ?? GATHERED.exec(file))?.slice(1).find(Boolean);
   return pod ?? (file.replace(/(?:(?:\/etcd)?\/\d+)?\.(?:log|txt|json|csv)(?:[.-][\d-]+)?(?:\.gz)?$/, '') || file);
 }

@@ -29,13 +29,16 @@ export const TROUBLES = {
 } as const;
 
 export type TroubleKind = keyof typeof TROUBLES;
-/** `starting` is a later line of a start, and `unit-start` the line of systemd before it. During a `silence`, a journal goes on without etcd. */
+/**
+ * `starting`: a log begins during a start. `unit-start`: systemd starts the member. `log-end`: its last line in a file, with the time
+ * for which a journal goes on without it.
+ */
 type OrdinaryKind =
   | 'start'
   | 'starting'
   | 'unit-start'
   | 'stop'
-  | 'silence'
+  | 'log-end'
   | 'transfer'
   | 'planned-election'
   | 'peer-up'

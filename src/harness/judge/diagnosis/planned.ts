@@ -21,7 +21,7 @@ interface Excuse {
 /** The events in order, with each election once, with unplanned starts as restarts, and without what was planned. */
 export function withoutPlanned(timeline: Timeline): MemberEvent[] {
   const given = (timeline.events ?? []).toSorted((a, b) => a.t - b.t);
-  const logged = [...unloggedStarts(given, timeline), ...given].sort((a, b) => a.t - b.t);
+  const logged = [...unloggedStarts(given), ...given].sort((a, b) => a.t - b.t);
   const events = [...logged, ...unloggedTransfers(logged)];
   const lives = groupedBy(ofKind(events, 'start', 'stop', 'election'), ({ member }) => member);
   const restarts = lives.flatMap((life) => unplannedStarts(life, timeline));

@@ -1,7 +1,6 @@
 /** Tells a planned restart from a restart loop and from a member that stays down. */
 import { sum } from '../../results/stats/index.ts';
 import { groupedBy, ofKind, type MemberEvent } from './events.ts';
-import type { Timeline } from './timeline.ts';
 
 /** Assumed: a planned restart, even of the machine, is over after this time. */
 export const RESTART_S = 600;
@@ -18,21 +17,24 @@ const LOOPS = [
 /** Several stops within this time count as one. */
 const TOGETHER_S = 3_600;
 
+/** Assumed: a member that logs later than this after a stop runs again. systemd kills it after 90 s. */
+const STOPPING_S = 120;
+
 /** A tail of a log can begin during a start, after the line that announces it. `events` are in order. */
-export function unloggedStarts(events: readonly MemberEvent[], { members }: Timeline): MemberEvent[] {
-  return groupedBy(ofKind(events, 'start', 'starting', 'stop'), ({ member }) => member).flatMap((turns) => {
-    const first = turns[0]!;
-    const t = members.find(({ name }) => name === first.member)?.loggedFromT ?? 0;
-    // In the same instant, the lines of a start can be in any order.
-    const isAnnounced = ofKind(turns, 'start').some((one) => one.t < first.t + 1);
-    if (first.kind !== 'starting' || first.t - t >= RESTART_S || isAnnounced) return [];
-    return [{ kind: 'start' as const, member: first.member, t, endT: t, count: 1 }];
-  });
+export function unloggedStarts(events: readonly MemberEvent[]): MemberEvent[] {
+  return groupedBy(ofKind(events, 'start', 'starting', 'stop'), ({ member }) => member).flatMap((turns) =>
+    turns.flatMap((turn, i) => {
+      // Another file can have that line.
+      const isAnnounced =
+        (turns[i - 1]?.kind ?? 'stop') !== 'stop' || (turns[i + 1]?.kind === 'start' && turns[i + 1]!.t < turn.t + 1);
+      return turn.kind === 'starting' && !isAnnounced ? [{ ...turn, kind: 'start' as const }] : [];
+    }),
+  );
 }
 
 /** The stops that are trouble, each until the next start. `events` are in order. */
 export function unplannedStops(events: readonly MemberEvent[]): MemberEvent[] {
-  const turns = ofKind(events, 'start', 'unit-start', 'stop', 'silence');
+  const turns = ofKind(events, 'start', 'unit-start', 'stop', 'log-end');
   return groupedBy(turns, ({ member }) => member).flatMap((life) => {
     const starts = ofKind(life, 'start');
     const loops = LOOPS.flatMap(({ starts: count, withinS }) =>
@@ -43,7 +45,7 @@ export function unplannedStops(events: readonly MemberEvent[]): MemberEvent[] {
     );
     const stops = stopsOf(life);
     const downNearS = ({ t }: MemberEvent): number =>
-      sum(stops.map((one) => (Math.abs(one.t - t) < TOGETHER_S ? one.endT - one.t : 0)));
+      sum(stops.filter((one) => Math.abs(one.t - t) < TOGETHER_S).map((one) => one.endT - one.t));
     return stops.filter(
       (stop) => loops.some(({ fromT, toT }) => stop.t >= fromT && stop.t < toT) || downNearS(stop) >= RESTART_S,
     );
@@ -62,14 +64,22 @@ function stopsOf(life: readonly MemberEvent[]): MemberEvent[] {
   const close = ({ member, t }: MemberEvent, endT: number, isOver: boolean): void =>
     void stops.push({ kind: 'stopped', member, t, endT, count: 1, isOver, ms: (endT - t) * 1_000 });
   for (const event of life) {
-    if (event.kind === 'stop') open ??= event;
-    if (open === undefined || (event.kind !== 'start' && event.kind !== 'unit-start')) continue;
-    close(open, event.t, true);
-    open = undefined;
+    const { kind, t } = event;
+    const isStart = kind === 'start' || kind === 'unit-start';
+    // If the start is not in the log, nobody knows how long the member was down.
+    const runsAgain = (kind === 'stop' || kind === 'log-end') && t > (open?.t ?? t) + STOPPING_S;
+    if (open !== undefined && (isStart || runsAgain)) {
+      close(open, isStart ? t : open.t, true);
+      open = undefined;
+    }
+    if (kind === 'stop') open ??= event;
   }
   if (open === undefined) return stops;
-  const { t } = open;
-  const silences = ofKind(life, 'silence').filter((one) => one.t < t + RESTART_S);
-  close(open, Math.max(t, ...silences.map((one) => one.t + (one.ms ?? 0) / 1_000)), false);
+  const ends = ofKind(life, 'log-end').map(({ t, ms = 0 }) => t + ms / 1_000);
+  close(
+    open,
+    ends.reduce((a, b) => Math.max(a, b), open.t),
+    false,
+  );
   return stops;
 }

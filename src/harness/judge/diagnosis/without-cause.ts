@@ -177,10 +177,15 @@ function unexplainedEvents(context: Case): Doubt | undefined {
     ...rareOf(context, ['slow-request', 'slow-answer'], 1),
     ...rareOf(context, ['slow-trace'], TRACES_PER_REQUEST),
   ];
-  const kind = (Object.keys(TROUBLES) as TroubleKind[]).find(
+  const kinds = (Object.keys(TROUBLES) as TroubleKind[]).filter(
     (one) => !rare.includes(one) && ofKind(events, one).length > 0,
   );
-  if (kind === undefined) return undefined;
+  if (kinds[0] === undefined) return undefined;
+  // One slow request can be logged in three ways, and only one of them may show how slow it was.
+  const slow = kinds.filter((one) => ['slow-request', 'slow-answer', 'slow-trace'].includes(one));
+  const isShort = slow.includes(kinds[0]) && (longestOf(ofKind(events, kinds[0]))?.ms ?? 0) < RARE.longestMs;
+  const slowest = longestOf(ofKind(events, ...slow));
+  const kind = isShort && (slowest?.ms ?? 0) >= RARE.longestMs ? (slowest!.kind as TroubleKind) : kinds[0];
   const found = ofKind(events, kind);
   const worst = longestOf(found)!;
   const names = namesText(found.map(({ member }) => member));

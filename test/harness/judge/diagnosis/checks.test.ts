@@ -42,12 +42,12 @@ describe('the checks', () => {
     [
       'a certificate',
       { endpoints: [{ member: 'etcd-1', ...secure, certificateEndsAtMs: inDays(12.5) }] },
-      /^certificates: .*ends in 12 days/,
+      /^certificates: .*expires in 12 days/,
     ],
     [
-      'a certificate that has ended',
+      'a certificate that has expired',
       { endpoints: [{ member: 'etcd-1', ...secure, certificateEndsAtMs: inDays(-1) }] },
-      /has ended/,
+      /has expired/,
     ],
     [
       'plain HTTP',
