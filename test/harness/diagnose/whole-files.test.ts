@@ -57,11 +57,13 @@ it('gives the same answer with any lines of other programs in between', () => {
     const { cause, text, evidence } = await fromFiles('log', lines.join('\n'));
     return { cause, text, evidence };
   };
+  const answers = new Map<string, unknown>();
   const property = fc.asyncProperty(name, others, async (file, added) => {
     const lines = caseText(file).split('\n');
     const mixed = [...lines];
     for (const [at, line] of added) mixed.splice(at % mixed.length, 0, line);
-    expect(await answerTo(mixed)).toEqual(await answerTo(lines));
+    if (!answers.has(file)) answers.set(file, await answerTo(lines));
+    expect(await answerTo(mixed)).toEqual(answers.get(file));
   });
   return fc.assert(property, { numRuns: 60 });
 });
@@ -169,7 +171,7 @@ it.each([
       2,
     ),
   ],
-  ['a string in other JSON', JSON.stringify({ values: [['1', LINE]] })],
+  ['a string in a list', JSON.stringify(['1', LINE])],
   ['kubectl logs --prefix --timestamps', `[pod/etcd-0/etcd] ${TIME} ${LINE}`],
   ['an old minikube', `* ==> etcd [0a1b] <==\n* ${LINE}`],
   ['kubectl cluster-info dump', `==== START logs for container etcd of pod kube-system/etcd-0 ====\n${LINE}`],

@@ -54,7 +54,8 @@ export function entryOf({ text, fields, atMs, program }: Unwrapped): Entry {
     return {
       format: 'capnslog',
       message: text.slice(start),
-      fields: {},
+      // Its microseconds tell apart the equal lines of members that start together.
+      fields: { ts: head.slice(0, start) },
       source: raftLevel === undefined ? source : 'raft',
       level: (level ?? raftLevel)?.toLowerCase(),
       // Its own stamp is local time without a zone.

@@ -12,8 +12,8 @@ import type { Whence, Writer } from './writers.ts';
 
 /** The lines of one program on one host, among which are lines of etcd. */
 interface Stream {
-  /** Then a structured line without a caller is from another program. */
-  hasCallers: boolean;
+  /** Its lines name their package, so a structured line that does not is from another program. */
+  hasSources: boolean;
   /** At their start, k3s and RKE2 run an etcd on a copy of the data for some seconds. */
   isTemporary: boolean;
   /** It has shown a start or a stop. Before that, a later line of a start means that it began during one. */
@@ -96,7 +96,7 @@ export class Part {
       }
     }
     const own = stream ?? this.#streamOf(key);
-    own.hasCallers ||= entry.format === 'zap' && entry.source !== undefined;
+    own.hasSources ||= entry.source !== undefined;
     const atMs = this.#timeOfOwn(found, entry);
     if (stream === undefined) this.#passWaiting(key, own, atMs);
     const isStamped = entry.atMs !== undefined || found.roughStamp !== undefined;
@@ -123,7 +123,7 @@ export class Part {
   }
 
   #streamOf(key: string): Stream {
-    if (!this.#streams.has(key)) this.#streams.set(key, { hasCallers: false, isTemporary: false, hasTurned: false });
+    if (!this.#streams.has(key)) this.#streams.set(key, { hasSources: false, isTemporary: false, hasTurned: false });
     return this.#streams.get(key)!;
   }
 
@@ -198,7 +198,7 @@ function canBeOwn(entry: Entry, happening: Happening | undefined, stream: Stream
   const { format, source, isDamaged } = entry;
   if (isDamaged === true) return true;
   if (happening === undefined)
-    return stream !== undefined && format !== 'bare' && (source !== undefined || !stream.hasCallers);
-  const lacksCaller = format === 'zap' && source === undefined && stream?.hasCallers === true;
+    return stream !== undefined && format !== 'bare' && (source !== undefined || !stream.hasSources);
+  const lacksCaller = format === 'zap' && source === undefined && stream?.hasSources === true;
   return !lacksCaller || !(COMMON.includes(happening.kind) || happening.kind === 'corrupt');
 }

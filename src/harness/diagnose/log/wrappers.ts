@@ -137,6 +137,8 @@ export class Unwrapper {
     const quoted = month === undefined && !head.includes('{"level"') ? QUOTED_ZAP.exec(head) : null;
     if (quoted === null) return false;
     const rest = text.slice(quoted.index);
+    // A whole export in one line must not pass for its first entry.
+    if (quoted[1] !== '""' && QUOTED_ZAP.test(rest.slice(1))) return false;
     found.text = (quoted[1] === '""' ? cellsOf(`"${rest}`, ',')[0]! : unquoted(rest)).trim();
     return true;
   }
