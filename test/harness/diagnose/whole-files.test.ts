@@ -196,3 +196,8 @@ it.each(['etcd-1  | ', 'Mar  4 10:00:09 node-1 k3s[7]: ', `${TIME} `])(
     expect(text).toContain('ended with a fatal error');
   },
 );
+
+it('is no pass if a container of etcd wrote only what was not understood', async () => {
+  const log = `${caseText('log-sections-healthy.log')}==> etcd [9f] <==\nexec /usr/bin/etcd: exec format error\n`;
+  expect((await fromFiles('log', log)).text).toMatch(/^Inconclusive: etcd \[9f\] .* exec format error/);
+});

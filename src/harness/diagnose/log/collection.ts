@@ -28,6 +28,9 @@ interface Reporter {
   readonly isRough: boolean;
 }
 
+/** Further ones count as the last, so that the tally stays bounded. */
+const MOST_REPORTERS = 500;
+
 export class Collection {
   readonly writers = new Writers();
   /** Of etcd, each once. */
@@ -67,8 +70,11 @@ export class Collection {
     const { whence, atMs, happening } = line;
     if (firstWriterOf(this.#seenReports, line, 0, () => true) !== undefined) return;
     const key = JSON.stringify([whence.file, whence.origin, isRough]);
-    if (!this.#reporters.has(key)) this.#reporters.set(key, { whence, isRough, index: this.#reporters.size });
-    this.#reports.add(this.#reporters.get(key)!.index, atMs, happening);
+    const index = this.#reporters.size;
+    if (!this.#reporters.has(key) && index < MOST_REPORTERS) this.#reporters.set(key, { whence, isRough, index });
+    const reporter =
+      this.#reporters.get(key) ?? [...this.#reporters.values()].findLast((one) => one.isRough === isRough);
+    this.#reports.add(reporter?.index ?? 0, atMs, happening);
   }
 
   /** The log of a writer begins during a start. */

@@ -12,7 +12,7 @@ import { excerptOf } from '../excerpt.ts';
 import { filesAt, linesOf } from '../lines.ts';
 import { Collection } from './collection.ts';
 import { Part } from './part.ts';
-import { placeOf } from './writers.ts';
+import { placeOf, podOf } from './writers.ts';
 
 interface LogOptions {
   /** Lines of other times are left out. */
@@ -128,11 +128,17 @@ async function readLog(
   const { path, given } = file;
   const read: ReadFile = { ...file, first: undefined, used: [], gaps: [], hasTemporaryEtcd: false };
   let section: string | undefined;
-  let part = new Part({ file: path, place: placeOf(path) }, path === given, found, nowMs);
+  let isOfEtcd = podOf(path) !== undefined;
+  let part = new Part({ file: path, place: placeOf(path) }, path === given || isOfEtcd, found, nowMs);
+  let first: string | undefined;
   const endPart = (): void => {
     part.end();
     const { lines, newLines, reports, damaged } = part;
     read.hasTemporaryEtcd ||= part.hasTemporaryEtcd;
+    if (isOfEtcd && lines === 0 && first !== undefined) {
+      const text = `${section ?? path} has no line that was understood, only such as: ${excerptOf(first)}`;
+      read.gaps.push({ text, next: 'Read that log: etcd may not have started' });
+    }
     if (lines + reports === 0) return;
     read.used.push({ file: path, ...definedOf({ section }), lines: newLines, repeated: part.repeated, reports });
     if (damaged === undefined || read.gaps.length > 0) return;
@@ -144,6 +150,7 @@ async function readLog(
       read.first ??= line.trim() || undefined;
       const heading = line.startsWith('{') ? undefined : HEADING.exec(line)?.slice(1).find(Boolean);
       if (heading === undefined) {
+        first ??= line.replace(/^\*/, '').trim() || undefined;
         part.read(line);
         continue;
       }
@@ -152,7 +159,8 @@ async function readLog(
       // minikube adds the id of the container, and each restart makes a new one.
       const name = section.replace(/ \[.*\]$/, '');
       const place = `${placeOf(path)}/${placeOf(name)}`;
-      part = new Part({ file: path, place }, /^etcd\b/.test(name), found, nowMs);
+      [isOfEtcd, first] = [/^etcd(?: of pod|$)/.test(name), undefined];
+      part = new Part({ file: path, place }, isOfEtcd, found, nowMs);
     }
   }
   endPart();

@@ -108,9 +108,15 @@ const OF_POD = /(?:^|\/)(?:[^/_]+_([^/_]+)_[\da-f-]+\/etcd\/\d+|([^/_]+)_[^/_]+_
 /** OpenShift's must-gather. */
 const GATHERED = /\/pods\/([^/]+)\/etcd\/etcd\/logs\//;
 
+/** The pod whose etcd container wrote this file, as its path tells. */
+export function podOf(file: string): string | undefined {
+  return (OF_POD.exec(file) ?? GATHERED.exec(file))?.slice(1).find(Boolean);
+}
+
 /** logrotate adds a number or a date. */
 export function placeOf(file: string): string {
   if (file === '-') return 'the member';
-  const pod = (OF_POD.exec(file) ?? GATHERED.exec(file))?.slice(1).find(Boolean);
-  return pod ?? (file.replace(/(?:(?:\/etcd)?\/\d+)?\.(?:log|txt|json|csv)(?:[.-][\d-]+)?(?:\.gz)?$/, '') || file);
+  return (
+    podOf(file) ?? (file.replace(/(?:(?:\/etcd)?\/\d+)?\.(?:log|txt|json|csv)(?:[.-][\d-]+)?(?:\.gz)?$/, '') || file)
+  );
 }
