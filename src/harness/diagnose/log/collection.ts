@@ -124,6 +124,5 @@ function firstWriterOf(
   canBeSame: (other: number) => boolean,
 ): number | undefined {
   if (!isStamped && happening?.ms === undefined) return undefined;
-  const content = (): string => entry.message + JSON.stringify(entry.fields);
-  return seen.firstWriterOf(content, { atMs: Math.floor(atMs), kind: happening?.kind, writer }, canBeSame);
+  return seen.firstWriterOf(entry, { atMs: Math.floor(atMs), kind: happening?.kind, writer }, canBeSame);
 }

@@ -55,7 +55,7 @@ export function entryOf({ text, fields, atMs, program }: Unwrapped): Entry {
       format: 'capnslog',
       message: text.slice(start),
       // Its microseconds tell apart the equal lines of members that start together.
-      fields: { ts: head.slice(0, start) },
+      fields: { ts: head.slice(0, capnslog.index + 1) },
       source: raftLevel === undefined ? source : 'raft',
       level: (level ?? raftLevel)?.toLowerCase(),
       // Its own stamp is local time without a zone.

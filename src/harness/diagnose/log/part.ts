@@ -77,7 +77,8 @@ export class Part {
     this.#isFirst = false;
     if (program !== undefined) this.#lastOfJournal = found;
     const key = origin === undefined && program === undefined ? '' : `${origin} ${program}`;
-    const [author, stream] = [authorOf(entry, program), this.#streams.get(key)];
+    const author = authorOf(entry, program);
+    const stream = this.#streams.get(key);
     const happening = author === 'other' ? undefined : happeningOf(entry);
     if (author !== 'etcd') {
       // In a folder, plain text can be a manual that quotes etcd's errors.

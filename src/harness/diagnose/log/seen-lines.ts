@@ -1,5 +1,6 @@
 /** Recognizes the lines that a log has twice, or that a copy of it repeats, in bounded memory. */
 import type { EventKind } from '../../judge/diagnosis/events.ts';
+import type { Entry } from './formats.ts';
 
 interface Span {
   fromMs: number;
@@ -27,7 +28,7 @@ export class SeenLines {
    * millisecond, so `canBeSame` must agree.
    */
   firstWriterOf(
-    line: () => string,
+    line: Pick<Entry, 'message' | 'fields'>,
     about: { readonly atMs: number; readonly kind: EventKind | undefined; readonly writer: number },
     canBeSame: (writer: number) => boolean,
   ): number | undefined {
@@ -35,8 +36,8 @@ export class SeenLines {
     const slots = this.#hashes.length;
     const isFull = 2 * this.#count >= slots;
     if (!isFull || atMs <= this.#lastMs) {
-      const hash = hashOf(line(), atMs);
-      let slot = hash % slots;
+      const hash = hashOf(line, atMs);
+      let slot = (hash >>> 0) % slots;
       for (; this.#hashes[slot] !== 0; slot = (slot + 1) % slots) {
         if (this.#hashes[slot] !== hash || !canBeSame(this.#writers[slot]!)) continue;
         this.#isInCopy = true;
@@ -62,13 +63,22 @@ export class SeenLines {
   }
 }
 
+/** The ends of the values have the microseconds, the durations and the ids. Hashing more would slow a large log down. */
+const HASHED_LENGTH = 16;
+
 /** 52 bits of two multiplicative hashes, and never 0. */
-function hashOf(text: string, atMs: number): number {
-  let [low, high] = [atMs | 0, (atMs / 2 ** 32) | 0];
-  for (let i = 0; i < text.length; i++) {
-    const code = text.charCodeAt(i);
-    low = Math.imul(low ^ code, 0x01000193);
-    high = Math.imul(high ^ code, 0x5bd1e995) ^ (high >>> 15);
+function hashOf({ message, fields }: Pick<Entry, 'message' | 'fields'>, atMs: number): number {
+  let low = atMs | 0;
+  let high = (atMs / 2 ** 32) | 0;
+  const values = Object.values(fields);
+  for (let at = -1; at < values.length; at++) {
+    const value = at === -1 ? message : values[at];
+    const text = typeof value === 'string' ? value : typeof value === 'number' ? String(value) : '';
+    for (let i = at === -1 ? 0 : Math.max(0, text.length - HASHED_LENGTH); i < text.length; i++) {
+      const code = text.charCodeAt(i);
+      low = Math.imul(low ^ code, 0x01000193);
+      high = Math.imul(high ^ code, 0x5bd1e995) ^ (high >>> 15);
+    }
   }
   return (high >>> 12) * 2 ** 32 + ((low ^ (low >>> 16)) >>> 0) + 1;
 }

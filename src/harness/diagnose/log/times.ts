@@ -2,7 +2,7 @@
 
 const TIME = /(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z| ?[+-]\d\d:?\d\d)?/;
 /** The most common stamp, which is read faster. */
-const UTC_TIME = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
+const UTC_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:[0-5]\d\.\d{3,9}Z$/;
 const KIBANA_TIME = /^(\w{3} \d\d?, \d{4}) @ ([\d:.]+)$/;
 
 const DAY_MS = 86_400_000;
@@ -16,7 +16,7 @@ export function timeOf(stamp: unknown): number | undefined {
     return perS === undefined || stamp <= 0 ? undefined : (stamp / perS) * 1_000;
   }
   if (typeof stamp !== 'string') return undefined;
-  if (UTC_TIME.test(stamp)) return Date.parse(stamp) || undefined;
+  if (UTC_TIME.test(stamp)) return utcTimeOf(stamp);
   if (/^\d{10,19}(?:\.\d+)?$/.test(stamp)) return timeOf(Number(stamp));
   const [, day, time] = KIBANA_TIME.exec(stamp) ?? [];
   if (day !== undefined) return Date.parse(`${day} ${time} UTC`) || undefined;
@@ -24,6 +24,20 @@ export function timeOf(stamp: unknown): number | undefined {
   if (found === null) return undefined;
   const [, year, month, date, clock, fraction = '0', zone = 'Z'] = found;
   return Date.parse(`${year}-${month}-${date}T${clock}.${fraction}${zone.trim()}`) || undefined;
+}
+
+/** Most lines are in the same minute as the one before, and Date.parse is slow. */
+const lastMinute = { stamp: '-', ms: NaN };
+
+function utcTimeOf(stamp: string): number | undefined {
+  if (!stamp.startsWith(lastMinute.stamp)) {
+    lastMinute.stamp = stamp.slice(0, 17);
+    lastMinute.ms = Date.parse(`${lastMinute.stamp}00Z`);
+  }
+  const digit = (at: number): number => stamp.charCodeAt(at) - 48;
+  return (
+    lastMinute.ms + digit(17) * 10_000 + digit(18) * 1_000 + digit(20) * 100 + digit(21) * 10 + digit(22) || undefined
+  );
 }
 
 /** For a stamp without year and zone, such as `Mar 4 10:00:00`: the last such time that has come in any zone. */

@@ -63,13 +63,14 @@ export class Unwrapper {
   /** Undefined for an empty line, a header, and a part of a longer entry. */
   read(raw: string): Unwrapped | undefined {
     // Text that was copied from a page has no-break spaces.
-    const clean = (raw.includes('\u001b') ? stripVTControlCharacters(raw) : raw).replaceAll('\u00a0', ' ');
+    const plain = raw.includes('\u001b') ? stripVTControlCharacters(raw) : raw;
+    const clean = plain.includes('\u00a0') ? plain.replaceAll('\u00a0', ' ') : plain;
     const line = this.#joinIndented(clean);
     if (line === '' || (this.#lines++ < HEADER_WITHIN_LINES && this.#isHeader(line))) return undefined;
     const found: Unwrapped = { text: line };
     if (this.#table !== undefined && !line.startsWith('{')) this.#openRow(found, this.#table);
     for (let layers = 0; layers < MOST_LAYERS; layers++) if (!this.#peel(found)) break;
-    return found.text === '' ? undefined : found;
+    return found.text === '' && found.fields?.['caller'] === undefined ? undefined : found;
   }
 
   #joinIndented(line: string): string {
@@ -150,7 +151,14 @@ export class Unwrapper {
       // zap's own line. There, `host` is not the writer.
       found.text = message;
       found.fields = record;
-      found.origin ??= firstText(flattened(record), NAMES.pod);
+      if (
+        record['kubernetes'] ??
+        record['metadata'] ??
+        record['pod'] ??
+        record['pod_name'] ??
+        record['kubernetes.pod_name']
+      )
+        found.origin ??= firstText(flattened(record), NAMES.pod);
       return false;
     }
     const all = flattened(record);
