@@ -7,6 +7,8 @@ export const TROUBLES = {
   'disk-error': 'disk error',
   'no-space': 'quota error',
   crash: 'fatal error',
+  stopped: 'stop',
+  'back-off': 'restart back-off',
   restart: 'restart',
   down: 'outage',
   'no-answer': 'scrape timeout',
@@ -27,7 +29,21 @@ export const TROUBLES = {
 } as const;
 
 export type TroubleKind = keyof typeof TROUBLES;
-type OrdinaryKind = 'start' | 'stop' | 'transfer' | 'planned-election' | 'peer-up' | 'alarm-cleared' | 'defragment';
+/**
+ * `starting`: a log begins during a start. `unit-start`: systemd starts the member. `log-end`: its last line in a file, with the time
+ * for which a journal goes on without it.
+ */
+type OrdinaryKind =
+  | 'start'
+  | 'starting'
+  | 'unit-start'
+  | 'stop'
+  | 'log-end'
+  | 'transfer'
+  | 'planned-election'
+  | 'peer-up'
+  | 'alarm-cleared'
+  | 'defragment';
 export type EventKind = TroubleKind | OrdinaryKind | 'election';
 
 export interface Happening {
@@ -49,7 +65,7 @@ export interface MemberEvent extends Happening {
   readonly t: number;
   readonly endT: number;
   readonly count: number;
-  /** Of failed scrapes: a later one succeeded. */
+  /** Of failed scrapes: a later one succeeded. Of a stop: the member started again. */
   readonly isOver?: boolean;
 }
 

@@ -1,0 +1,85 @@
+/** Tells a planned restart from a restart loop and from a member that stays down. */
+import { sum } from '../../results/stats/index.ts';
+import { groupedBy, ofKind, type MemberEvent } from './events.ts';
+
+/** Assumed: a planned restart, even of the machine, is over after this time. */
+export const RESTART_S = 600;
+
+/**
+ * Assumed: nobody plans so many starts. A failing liveness probe stops a member in good order, and the kubelet waits up to five
+ * minutes before each start.
+ */
+const LOOPS = [
+  { starts: 4, withinS: 3_600 },
+  { starts: 8, withinS: 86_400 },
+];
+
+/** Several stops within this time count as one. */
+const TOGETHER_S = 3_600;
+
+/** Assumed: a member that logs later than this after a stop runs again. systemd kills it after 90 s. */
+const STOPPING_S = 120;
+
+/** A tail of a log can begin during a start, after the line that announces it. `events` are in order. */
+export function unloggedStarts(events: readonly MemberEvent[]): MemberEvent[] {
+  return groupedBy(ofKind(events, 'start', 'starting', 'stop'), ({ member }) => member).flatMap((turns) =>
+    turns.flatMap((turn, i) => {
+      // Another file can have that line.
+      const isAnnounced =
+        (turns[i - 1]?.kind ?? 'stop') !== 'stop' || (turns[i + 1]?.kind === 'start' && turns[i + 1]!.t < turn.t + 1);
+      return turn.kind === 'starting' && !isAnnounced ? [{ ...turn, kind: 'start' as const }] : [];
+    }),
+  );
+}
+
+/** The stops that are trouble, each until the next start. `events` are in order. */
+export function unplannedStops(events: readonly MemberEvent[]): MemberEvent[] {
+  const turns = ofKind(events, 'start', 'unit-start', 'stop', 'log-end');
+  return groupedBy(turns, ({ member }) => member).flatMap((life) => {
+    const starts = ofKind(life, 'start');
+    const loops = LOOPS.flatMap(({ starts: count, withinS }) =>
+      starts.flatMap(({ t }, i) => {
+        const fromT = starts[i - count + 1]?.t ?? -Infinity;
+        return t - fromT < withinS ? [{ fromT, toT: t + RESTART_S }] : [];
+      }),
+    );
+    const stops = stopsOf(life);
+    const downNearS = ({ t }: MemberEvent): number =>
+      sum(stops.filter((one) => Math.abs(one.t - t) < TOGETHER_S).map((one) => one.endT - one.t));
+    return stops.filter(
+      (stop) => loops.some(({ fromT, toT }) => stop.t >= fromT && stop.t < toT) || downNearS(stop) >= RESTART_S,
+    );
+  });
+}
+
+/** The stop with which the log of a member ends. `events` are its own, in order. */
+export function lastStop(events: readonly MemberEvent[]): MemberEvent | undefined {
+  const last = stopsOf(events).at(-1);
+  return last?.isOver === false ? last : undefined;
+}
+
+function stopsOf(life: readonly MemberEvent[]): MemberEvent[] {
+  const stops: MemberEvent[] = [];
+  let open: MemberEvent | undefined;
+  const close = ({ member, t }: MemberEvent, endT: number, isOver: boolean): void =>
+    void stops.push({ kind: 'stopped', member, t, endT, count: 1, isOver, ms: (endT - t) * 1_000 });
+  for (const event of life) {
+    const { kind, t } = event;
+    const isStart = kind === 'start' || kind === 'unit-start';
+    // If the start is not in the log, nobody knows how long the member was down.
+    const runsAgain = (kind === 'stop' || kind === 'log-end') && t > (open?.t ?? t) + STOPPING_S;
+    if (open !== undefined && (isStart || runsAgain)) {
+      close(open, isStart ? t : open.t, true);
+      open = undefined;
+    }
+    if (kind === 'stop') open ??= event;
+  }
+  if (open === undefined) return stops;
+  const ends = ofKind(life, 'log-end').map(({ t, ms = 0 }) => t + ms / 1_000);
+  close(
+    open,
+    ends.reduce((a, b) => Math.max(a, b), open.t),
+    false,
+  );
+  return stops;
+}
