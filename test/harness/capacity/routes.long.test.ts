@@ -27,17 +27,17 @@ function expectAlike(plan: Plan, direct: Plan): void {
 function metricsOf(size: { nodes: number; pods: number }): string {
   const lines = usualObjects({ ...size, eventTtlS: 3600 }).flatMap(
     ({ name, count, valueBytes, updatesPerS, createsPerS }) => [
-      `apiserver_resource_objects{resource="${name}"} ${count(readValue)}`,
-      `apiserver_resource_size_estimate_bytes{resource="${name}"} ${count(readValue) * valueBytes(readValue)}`,
+      `apiserver_resource_objects{resource="${name}"} ${Math.round(count(readValue))}`,
+      `apiserver_resource_size_estimate_bytes{resource="${name}"} ${Math.round(count(readValue) * valueBytes(readValue))}`,
       ...Object.entries({ update: updatesPerS, create: createsPerS, delete: createsPerS }).map(
         ([operation, perS]) =>
-          `etcd_requests_total{operation="${operation}",resource="${name}"} ${1000 * perS(readValue)}`,
+          `etcd_requests_total{operation="${operation}",resource="${name}"} ${Math.round(1000 * perS(readValue))}`,
       ),
     ],
   );
   return save(
     'metrics.txt',
-    [...lines, 'process_start_time_seconds 1', 'go_memstats_last_gc_time_seconds 1001'].join('\n'),
+    [...lines, 'process_start_time_seconds 1', 'go_memstats_last_gc_time_seconds 1001', ''].join('\n'),
   );
 }
 

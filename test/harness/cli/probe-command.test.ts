@@ -56,8 +56,8 @@ describe('probe', () => {
     expect(readdirSync(folder)).toEqual(['taken']);
   });
 
-  it('prints one line without --details', async () => {
-    const { stdout, stderr } = await runCli(['probe', folder, ...QUICK]);
+  it('prints one line with --quiet', async () => {
+    const { stdout, stderr } = await runCli(['probe', folder, ...QUICK, '--quiet']);
     expect(stdout, stderr).toMatch(/^(PASS|FAIL|INCONCLUSIVE) {2}.*WAL fsync p99.*\n$/);
   });
 

@@ -72,11 +72,11 @@ describe('the rules of a gate', () => {
 describe('docs/gate.md', () => {
   it('lists every metric with its smallest effect and action', () => {
     const text = readFileSync(new URL('../../../docs/gate.md', import.meta.url), 'utf8');
-    const rows = [...text.matchAll(/^\| `(\w+)` .*\| (\d+) % +\| (\w+) +\|$/gm)];
-    const listed = rows.map(([, metric, percent, action]) => ({
+    const rows = [...text.matchAll(/^\| `(\w+)` .*\| (\d+) %(?:, only (warn)s|, (off) by default)? +\|$/gm)];
+    const listed = rows.map(([, metric, percent, warn, off]) => ({
       metric,
       smallestEffect: Number(percent) / 100,
-      action,
+      action: warn ?? off ?? 'fail',
     }));
     expect(listed).toEqual(
       METRIC_NAMES.map((metric) => {

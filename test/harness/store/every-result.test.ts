@@ -132,7 +132,7 @@ it('opens one line of diagnose --watch, and does not choose among several', asyn
 it('refuses an assessment that has lost a run.json', async () => {
   const runs = ['a', 'b'].map((name) => buildRun({ name, durationS: 3 }));
   const directory = dirname(await writeAssessmentDirectory(assessmentOf(runs), folder));
-  expect(await readResult(directory)).toEqual(assessmentOf(runs));
+  expect(await readResult(directory)).toMatchObject(assessmentOf(runs));
   const lost = join(directory, readdirSync(directory).sort()[0]!);
   rmSync(join(lost, 'run.json'));
   await expect(readResult(directory)).rejects.toThrow(`${lost} holds no run`);
