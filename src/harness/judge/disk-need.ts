@@ -96,7 +96,10 @@ function burstOf(load: DiskLoad, figure: keyof typeof ROLLOUT): number {
 /** To write these runs of pages and sync them in this time. */
 function speedFor(runs: readonly number[], limitMs: number, morePages = 0): Speed {
   const limitS = limitMs / 1000;
-  return { iops: (runs.length + DEVICE_WRITES_PER_SYNC) / limitS, mibPerS: ((sum(runs) + morePages) * PAGE_BYTES) / MIB / limitS };
+  return {
+    iops: (runs.length + DEVICE_WRITES_PER_SYNC) / limitS,
+    mibPerS: ((sum(runs) + morePages) * PAGE_BYTES) / MIB / limitS,
+  };
 }
 
 function withWal({ iops, mibPerS }: Speed, writesPerS: number, walBytesPerS: number): Speed {

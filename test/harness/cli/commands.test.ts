@@ -100,7 +100,11 @@ describe('report', () => {
 
   it('prints the Run as JSON', async () => {
     const { stdout } = await runCli(['report', stored, '--json']);
-    expect(parseRun(stdout, 'stdout')).toEqual({ ...buildRun(), reason: 'ok', text: expect.stringContaining('handled') as string });
+    expect(parseRun(stdout, 'stdout')).toEqual({
+      ...buildRun(),
+      reason: 'ok',
+      text: expect.stringContaining('handled') as string,
+    });
   });
 
   it('never replaces a file and never follows a link', async () => {

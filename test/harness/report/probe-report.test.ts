@@ -205,9 +205,7 @@ describe('the ranking of several disks', () => {
       .trimEnd()
       .split('\n\n');
     expect(answer).toBe('Use /best: 2 of 4 pass, and it is the fastest');
-    expect(answers).toMatch(
-      /^ +✓ \/best .*\n +✓ \/good .*\n +\? \/\? .*\n +✗ \/slow .*$/,
-    );
+    expect(answers).toMatch(/^ +✓ \/best .*\n +✓ \/good .*\n +\? \/\? .*\n +✗ \/slow .*$/);
     const lines = table.split('\n');
     expect(lines.length).toBe(5);
     const end = lines[0]!.indexOf('Verdict') + 'Verdict'.length;

@@ -237,7 +237,8 @@ it.each<[Partial<MetricResult>, RegExp]>([
     smallestEffect: 0.1,
     ...changes,
   };
-  const after = (verdict: 'fail' | 'inconclusive'): string => nextSteps({ verdict, durationS: 300, results: [result] }).join();
+  const after = (verdict: 'fail' | 'inconclusive'): string =>
+    nextSteps({ verdict, durationS: 300, results: [result] }).join();
   expect(after('inconclusive')).toMatch(step);
   expect(after('fail')).toMatch(result.verdict === 'fail' ? step : /^$/);
 });
