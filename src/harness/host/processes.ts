@@ -1,7 +1,7 @@
 /** What the kernel reports about a member on this machine: CPU time, memory, and CPU time that it was denied. Source: proc(5). */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
-import { sumIfKnown } from '../results/stats/index.ts';
+import { sum, sumIfKnown } from '../results/stats/index.ts';
 import { throttledSeconds } from './cgroup-limits.ts';
 import { hostTree, numberAfter, type Tree } from './tree.ts';
 
@@ -88,6 +88,14 @@ export function processGrowth(before: ProcessCounters, after: ProcessCounters): 
   });
 }
 
+/** How long the hypervisor has stopped this machine to run others, as the mean of its CPUs. No process sees that as a wait. */
+export function stolenSeconds(tree: Tree): number {
+  const ticks = [...(tree.text('/proc/stat') ?? '').matchAll(/^cpu\d+(?: \d+){7} (\d+)/gm)].map(([, steal]) =>
+    Number(steal),
+  );
+  return ticks.length === 0 ? 0 : sum(ticks) / ticks.length / TICKS_PER_SECOND;
+}
+
 /** A stop shorter than this can go unnoticed. */
 const STOP_CHECK_MS = 50;
 
@@ -102,7 +110,7 @@ interface DeniedCpuWatch {
   stop(): void;
 }
 
-/** Measures how long spawned members were denied CPU time: stopped, or waiting for a CPU. */
+/** Measures how long spawned members were denied CPU time: stopped, alone or with their machine, or waiting for a CPU. */
 export function watchDeniedCpu(members: readonly Member[], clock: Clock, counted: CountedThreads): DeniedCpuWatch {
   const tree = hostTree();
   const stoppedMs = new Map(members.map(({ name }) => [name, 0]));
@@ -121,7 +129,7 @@ export function watchDeniedCpu(members: readonly Member[], clock: Clock, counted
       const waited = pid === undefined ? undefined : processCounters(tree, pid, counted).waitedS;
       return waited === undefined
         ? undefined
-        : { stoppedSeconds: stoppedMs.get(name)! / 1_000, runQueueSeconds: waited };
+        : { stoppedSeconds: stoppedMs.get(name)! / 1_000 + stolenSeconds(tree), runQueueSeconds: waited };
     },
     stop: () => timer.cancel(),
   };

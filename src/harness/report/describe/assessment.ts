@@ -53,7 +53,10 @@ export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [
         ...(head.verdict === 'pass' ? titles : []),
         ...runs.map((run) => ({ text: paceText(run) })).filter(({ text }) => text !== ''),
       ],
-      next: [...head.next, ...(head.verdict === 'pass' ? [] : actions.slice(0, 1).map(({ text }) => text))],
+      next: [
+        ...head.next,
+        ...(head.verdict === 'pass' ? [] : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
+      ],
     });
   }
   const place = joined([machine, probe?.path, probe?.volume.device, probe?.volume.filesystem]);
