@@ -49,7 +49,10 @@ export function judgeProbe(measured: MeasuredProbe): Probe {
     ...(document.plan && unsafe.length === 0 ? [flushCheck(warnings)] : []),
   ]);
   const certain = checks.find(isBeyondDoubt);
-  const worst = certain ?? checks[0]!;
+  // A volume that lacks IOPS or throughput also stalls, and that is what to fix.
+  const lacking = checks.find((check) => isResource(check) && check.verdict === 'fail');
+  const isExplained = certain?.id === 'stall' && !warnings.some(({ code }) => rulesOut(code, 'fail'));
+  const worst = (isExplained ? lacking : undefined) ?? certain ?? checks[0]!;
   const stall = found.find(({ id, verdict }) => id === 'stall' && verdict === 'fail');
   if (isLikeFio && stall) warnings.push({ code: 'stall', text: `${stall.text}. The fio test does not count that.` });
 

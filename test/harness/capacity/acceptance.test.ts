@@ -31,8 +31,8 @@ const NEEDS = plannedNeeds(PLAN);
 const FILE = save('plan.json', JSON.stringify(PLAN));
 
 /** A volume with fast syncs, as it is judged after a probe under the plan. */
-function probed({ sizeBytes, iops, mibPerS }: Resources, mountOptions: string[] = []): Probe {
-  const syncs = latencyOf(Array<number>(6000).fill(1));
+function probed({ sizeBytes, iops, mibPerS }: Resources, mountOptions: string[] = [], longestMs = 1): Probe {
+  const syncs = latencyOf([...Array<number>(6000).fill(1), longestMs]);
   const { path, volume, schemaVersion } = buildProbe();
   const document = {
     ...{
@@ -66,7 +66,9 @@ describe.each([
 
   it('gets its verdict, and a row for each need', async () => {
     expect(answered(probe)).toMatchObject({ verdict, reason });
-    const rows = (await render(probe, 'text', { summary: true })).split('\n').filter((line) => /^  [✓✗?] /.test(line));
+    const rows = (await render(probe, 'text', { summary: true }))
+      .split('\n')
+      .filter((line) => /^ {2}[✓✗?] /.test(line));
     expect(rows).toHaveLength(7);
     expect(rows[0]).toMatch({ pass: '✓', fail: '✗', inconclusive: '?' }[verdict]!);
   });
@@ -76,6 +78,12 @@ describe.each([
     expect((await planned('--nodes=300', '--disk', model)).verdict).toBe(verdict);
     expect((await planOf({ nodes: 300, disk: [probe] })).disks).toMatchObject([{ name: probe.path, verdict }]);
   });
+});
+
+it('names the lack of IOPS first, if the volume also stalls', async () => {
+  const slow = probed({ ...NEEDS.minimum, iops: NEEDS.minimum.iops / 2 }, [], 2000);
+  expect([probed(NEEDS.minimum, [], 2000), slow].map((probe) => answered(probe).reason)).toEqual(['stall', 'iops']);
+  expect(await render(slow, 'text', { summary: true })).toMatch(/\n\n {2}✗ IOPS .*\n {2}✗ Longest stall /);
 });
 
 it('lets a volume that is too small for one plan carry a smaller one', async () => {

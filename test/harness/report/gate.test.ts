@@ -43,7 +43,7 @@ describe('the result of a gate', () => {
     expect(markdown).toMatch(
       /\| ✗ CPU time per write \|.*\+19.4%[^]*Find the cause, or accept it with --accepted accepted\.yaml \(for cpuMsPerWrite\)/,
     );
-    expect(markdown).toMatch(/\| ✓ Syncs of the log per write \| 1 \| 1 \| 0% \(0% to 0%\) \| 2% \|\n/);
+    expect(markdown).toMatch(/\| ✓ Syncs of the log per write \| 0% \| limit \+2%, 1\s→\s1 \|\n/);
     expect(markdown).toMatch(/\| ! Response time of a write, p99 \|/);
   });
 
@@ -56,7 +56,7 @@ describe('the result of a gate', () => {
     const text = await render(documentOf(pairsOf(2, 1)), 'text', PLAIN);
     expect(text).toMatch(/^\? INCONCLUSIVE {2}The candidate may be worse/);
     expect(text).toContain('Measure longer: --time-budget 20m');
-    expect(text).toContain('nothing');
+    expect(text).toContain('too noisy');
   });
 
   it('names the reason why a candidate was not measured', async () => {

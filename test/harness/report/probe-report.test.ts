@@ -72,8 +72,7 @@ describe('the page about a probe', () => {
     const bad = buildProbe({ medianMs: 30, changes: { path: '/mnt/bad', verdict: 'fail', band: 'degraded' } });
     const page = await pageOf(probesOf([bad, wal]));
     expect(page).toContain('1 of 2 passes');
-    expect(page.indexOf(`<b>${wal.path}:</b>`)).toBeLessThan(page.indexOf('<b>/mnt/bad:</b>'));
-    expect(page).toContain('href="#p2-top"');
+    expect(page).toMatch(/href="#p2-top"[^]{0,100}\/mnt\/bad/);
     expect(page).toContain('id="p2-top"');
     const ids = figureIds(page);
     expect(new Set(ids).size).toBe(ids.length);
@@ -201,19 +200,11 @@ describe('the ranking of several disks', () => {
   });
 
   it('is an aligned table on a terminal, with one row each', async () => {
-    const [answer, answers = '', table = ''] = (await render(probesOf(probes), 'text', { width: 110 }))
-      .trimEnd()
-      .split('\n\n');
-    expect(answer).toBe('Use /best: 2 of 4 pass, and it is the fastest');
-    expect(answers).toMatch(/^ +✓ \/best .*\n +✓ \/good .*\n +\? \/\? .*\n +✗ \/slow .*$/);
-    const lines = table.split('\n');
-    expect(lines.length).toBe(5);
-    const end = lines[0]!.indexOf('Verdict') + 'Verdict'.length;
-    expect(lines.slice(1).map((line) => line.slice(0, end).split(' ').at(-1))).toEqual([
-      'pass',
-      'pass',
-      'inconclusive',
-      'fail',
-    ]);
+    const text = await render(probesOf(probes), 'text', { width: 110 });
+    expect(text).toMatch(/^Use \/best: 2 of 4 pass, and it is the fastest\n/);
+    const lines = text.slice(text.indexOf('  Path ')).split('\n');
+    const end = lines[0]!.indexOf('Fsync p99') + 'Fsync p99'.length;
+    const rows = lines.slice(1, 5).map((line) => /^ +(\S \S+) +[\d.]+ ms$/.exec(line.slice(0, end))?.[1]);
+    expect(rows).toEqual(['✓ /best', '✓ /good', '? /?', '✗ /slow']);
   });
 });

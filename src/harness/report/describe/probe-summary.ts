@@ -85,9 +85,12 @@ export function probeRows(probe: Probe): CheckRow[] {
     // Early releases stored only a sentence, which is among the notes.
     .filter(({ id, needed }) => id !== 'wal-fsync' && (needed !== undefined || id === 'safety'))
     .sort((a, b) => order.indexOf(a.id) - order.indexOf(b.id));
+  const rowsOf = (isDeciding: boolean): CheckRow[] =>
+    others.filter(({ id }) => (id === probe.decidedBy) === isDeciding).map((check) => rowOf(probe, check));
   return worstMarksFirst([
+    ...rowsOf(true),
     { ...p99Row, name: `${capitalized(judgedName(probe))} p99` },
-    ...others.map((check) => rowOf(probe, check)),
+    ...rowsOf(false),
   ]);
 }
 
