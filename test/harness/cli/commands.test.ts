@@ -134,7 +134,7 @@ describe('report', () => {
     writeFileSync(both, (await runCli(['report', a!, b!, '--json'])).stdout);
     expect((await runCli(['report', both])).stdout).toBe(stdout);
     const markdown = await runCli(['report', a!, b!, '--format', 'markdown']);
-    expect(markdown.stdout).toContain('2 of 2 disks passed.');
+    expect(markdown.stdout).toContain('2 of 2 pass');
     const refused = await runCli(['report', a!, stored]);
     expect([refused.exitCode, refused.stderr]).toEqual([2, expect.stringContaining('cannot be combined')]);
   });
