@@ -124,7 +124,7 @@ export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, fla
     };
   }
   return {
-    text: `${stays} It was there before, so free it for the next claim, or else remove it with kubectl delete pv:`,
+    text: `${stays} It was there before. If you no longer need it, use kubectl delete pv. To free it for the next claim:`,
     command: patch({ claimRef: null }),
   };
 }

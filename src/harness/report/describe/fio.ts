@@ -1,11 +1,12 @@
 /** The answer for results of fio. */
-import { FIO_OBSTACLES } from '../../judge/fio.ts';
+import { obstacleOf } from '../../judge/index.ts';
 import { formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { ifKnown, joined } from './parts.ts';
 
-export function fioHeadline({ verdict, walFsyncMs, durationS, warnings }: Probe, budgetMs: number): string {
+export function fioHeadline(probe: Probe, budgetMs: number): string {
+  const { verdict, walFsyncMs, durationS, warnings } = probe;
   const textOf = (code: string): string | undefined => warnings.find((warning) => warning.code === code)?.text;
-  const obstacle = Object.entries(FIO_OBSTACLES).find(([code]) => textOf(code) !== undefined)?.[1];
+  const obstacle = obstacleOf(probe);
   const side = (walFsyncMs.p99 ?? Infinity) < budgetMs ? 'within' : 'over';
   return joined(
     [
