@@ -32,6 +32,8 @@ const bytes = (text: string): Buffer => Buffer.from(text);
 /** Messages on one stream, each with one answer. */
 interface OpenStream {
   ask(request: object): Promise<Answer>;
+  /** The next message, such as an event. */
+  next(): Promise<Answer>;
   close(): void;
 }
 
@@ -84,18 +86,18 @@ class Client {
       },
       { metadata: metadataWith(token) },
     );
+    const next = (): Promise<Answer> =>
+      new Promise((resolve) => (end === undefined ? waiting.push(resolve) : resolve(end)));
     return {
-      ask: (request) =>
-        new Promise((resolve) => {
-          if (end !== undefined) {
-            resolve(end);
-            return;
-          }
-          waiting.push(resolve);
-          stream.send(encode(method, request));
-          // etcd answers only when it knows that there is no second request.
-          if (METHODS[method].streaming === 'serverStream') stream.halfClose();
-        }),
+      next,
+      ask: (request) => {
+        const answer = next();
+        if (end !== undefined) return answer;
+        stream.send(encode(method, request));
+        // etcd answers only when it knows that there is no second request.
+        if (METHODS[method].streaming === 'serverStream') stream.halfClose();
+        return answer;
+      },
       close: () => stream.cancel(),
     };
   }
@@ -403,7 +405,7 @@ class Matrix {
       const leases = this.#client.open('leaseKeepAlive', token);
       const opened = [await watch.ask({ createRequest: ALL_IN }), await leases.ask({ id: LEASE_IN })];
       await lose();
-      const event = watch.ask({ progressRequest: {} });
+      const event = watch.next();
       await this.#must('put', { key: 'p/event' });
       lines.push(
         `Alice loses ${loss} while her streams are open`,
