@@ -3,11 +3,11 @@
  * and from the `Latency` in a Run.
  */
 import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
-import type { Histogram } from 'hdr-histogram-js';
+import type { Histogram, JsHistogram } from 'hdr-histogram-js';
 import { OperationError, assert, errorMessage } from '../../common/base/errors.ts';
 import { emptyLatency, isMeasured } from './run/index.ts';
 import type { Latency } from './run/index.ts';
-import { largest, smallest } from './stats/index.ts';
+import { largest, smallest, sum } from './stats/index.ts';
 
 export type { Histogram } from 'hdr-histogram-js';
 
@@ -84,8 +84,19 @@ function figuresOf(histogram: Histogram, minMs: number, maxMs: number): Latency 
     p99: at(99),
     p999: at(99.9),
     max: maxMs,
-    mean: histogram.mean / 1000,
-    stdDev: histogram.stdDeviation / 1000,
+    ...momentsMsOf(histogram as JsHistogram),
     hdr: encodeIntoCompressedBase64(histogram),
   };
+}
+
+/** The library's own mean and deviation take milliseconds, because they work out every empty bucket. A run needs them each second. */
+function momentsMsOf(histogram: JsHistogram): { mean: number; stdDev: number } {
+  const filled: { us: number; count: number }[] = [];
+  for (let i = 0; i < histogram.countsArrayLength; i++) {
+    const count = histogram.getCountAtIndex(i);
+    if (count > 0) filled.push({ us: histogram.medianEquivalentValue(histogram.valueFromIndex(i)), count });
+  }
+  const meanUs = sum(filled, ({ us, count }) => us * count) / histogram.totalCount;
+  const variance = sum(filled, ({ us, count }) => (us - meanUs) ** 2 * count) / histogram.totalCount;
+  return { mean: meanUs / 1000, stdDev: Math.sqrt(variance) / 1000 };
 }

@@ -32,6 +32,17 @@ describe('latencyFrom', () => {
     );
   });
 
+  it('gives the mean and the deviation that the library gives', () => {
+    fc.assert(
+      fc.property(durationsMs, (samples) => {
+        const latency = latencyOf(samples);
+        const { mean, stdDeviation } = histogramFrom(latency);
+        expect(latency.mean).toBeCloseTo(mean / 1000, 6);
+        expect(latency.stdDev).toBeCloseTo(stdDeviation / 1000, 6);
+      }),
+    );
+  });
+
   it('can be decoded from a Run without loss', () => {
     fc.assert(
       fc.property(durationsMs, (samples) => {
