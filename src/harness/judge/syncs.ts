@@ -28,7 +28,7 @@ export function budgetVerdict(interval: Pick<QuantileInterval, 'low' | 'high'>, 
 
 /**
  * In a histogram of etcd, the limits of 10 and 25 ms lie inside a bucket, whose syncs count as slow for a pass and as fast for
- * a fail. A fail must also be more than chance.
+ * a fail. A fail must also be more than chance, and where a member's own work adds to its syncs, clearly over the limit.
  *
  * A run or a diagnosis speaks of the time that it watched. A probe promises a `confidence` for the disk itself, which takes more syncs.
  */
@@ -45,7 +45,8 @@ export function syncVerdict(latency: Syncs, limitMs: number, confidence?: number
   if (possiblyOver <= SLOW_SHARE * count) {
     return confidence === undefined || odds(possiblyOver).below >= sure ? 'pass' : 'inconclusive';
   }
-  return odds(certainlyOver(latency, limitMs)).above >= sure ? 'fail' : 'inconclusive';
+  const tooSlowMs = confidence === undefined ? CLEARLY_OVER_SHARE * limitMs : limitMs;
+  return odds(certainlyOver(latency, tooSlowMs)).above >= sure ? 'fail' : 'inconclusive';
 }
 
 /** Assumed: with a p99 of two thirds of its limit, etcd's may be half as high again. */

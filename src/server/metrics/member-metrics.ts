@@ -11,6 +11,8 @@ import type { SnapshotTimer } from '../disk/snapshot-files.ts';
 import { exponentialBuckets, type Counter, type Gauge, type Histogram, madeOnce, MetricsRegistry } from './registry.ts';
 
 const SECONDS_FROM_1_MS = exponentialBuckets(0.001, 2, 14);
+/** etcd's limits of 10 and 25 ms lie inside its buckets. With a bucket that ends at the limit, a short load can show that it was met. */
+const withBound = (seconds: number): number[] => [...SECONDS_FROM_1_MS, seconds].sort((a, b) => a - b);
 const SECONDS_FROM_10_MS = exponentialBuckets(0.01, 2, 15);
 
 export interface MemberMetrics {
@@ -78,6 +80,7 @@ export function memberMetrics(): MemberMetrics {
     walFsyncSeconds: histogram(
       'etcd_disk_wal_fsync_duration_seconds',
       'The latency distributions of fsync called by WAL.',
+      withBound(0.01),
     ),
     walWriteSeconds: histogram(
       'etcd_disk_wal_write_duration_seconds',
@@ -87,6 +90,7 @@ export function memberMetrics(): MemberMetrics {
     backendCommitSeconds: histogram(
       'etcd_disk_backend_commit_duration_seconds',
       'The latency distributions of commit called by backend.',
+      withBound(0.025),
     ),
     backendDefragSeconds: histogram(
       'etcd_disk_backend_defrag_duration_seconds',

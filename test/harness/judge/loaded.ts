@@ -8,13 +8,16 @@ import { RUN } from './gate/runs.ts';
 export const timed = (count: number, slow: number, slowMs: number): Latency =>
   latencyOf(Array.from({ length: count }, (_, i) => (i < slow ? slowMs : 1)));
 
-/** etcd's histogram, from the number of syncs in each bucket by its upper bound: 1, 2, 4 … 8,192 ms. */
+/** etcd's histogram, from the number of syncs in each bucket by its upper bound: 1, 2, 4 … 8,192 ms, or another. */
 export function bucketed(counts: Readonly<Record<number, number>>): Latency {
   let count = 0;
-  const bounds = [...Array.from({ length: 14 }, (_, i) => 2 ** i), Infinity].map((ms) => ({
-    leS: ms / 1000,
-    count: (count += counts[ms] ?? 0),
-  }));
+  const all = new Set([...Array.from({ length: 14 }, (_, i) => 2 ** i), Infinity, ...Object.keys(counts).map(Number)]);
+  const bounds = [...all]
+    .sort((a, b) => a - b)
+    .map((ms) => ({
+      leS: ms / 1000,
+      count: (count += counts[ms] ?? 0),
+    }));
   return latencyOfBuckets({ bounds, count, sumS: count / 1000 });
 }
 

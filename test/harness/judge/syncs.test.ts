@@ -22,7 +22,11 @@ it.each([
   ['2 % are slow', 'fail', { 8: 980, 32: 20 }, 10],
   ['all are in the bucket of the limit', 'inconclusive', { 16: 1000 }, 10],
   ['all are in the bucket that ends at the limit', 'pass', { 16: 1000 }, 16],
-  ['all are in the bucket that starts at the limit', 'fail', { 32: 1000 }, 16],
+  ['all are in the bucket that starts at the limit, so perhaps just over it', 'inconclusive', { 32: 1000 }, 16],
+  ['all are in the bucket after that', 'fail', { 64: 1000 }, 16],
+  ['a bundled member has all just under the limit', 'pass', { 10: 1000 }, 10],
+  ['a bundled member has 2 % just over the limit', 'inconclusive', { 10: 980, 16: 20 }, 10],
+  ['a bundled member has 2 % clearly over the limit', 'fail', { 10: 980, 32: 20 }, 10],
   ['all are beyond the last bound', 'fail', { [Infinity]: 1000 }, 10],
   ['there are no syncs', 'inconclusive', {}, 10],
 ])('a histogram in which %s: %s', (_, verdict, counts, limitMs) => {

@@ -333,6 +333,8 @@ describe('the log and the HTTP endpoints', () => {
       const exposition = (await get(`${base}/metrics`)).text;
       expect(exposition).toMatch(/^etcd_server_has_leader 1$/m);
       expect(exposition).toMatch(/^etcd_disk_wal_fsync_duration_seconds_bucket\{le="0.001"\} \d+$/m);
+      expect(exposition).toContain('etcd_disk_wal_fsync_duration_seconds_bucket{le="0.01"}');
+      expect(exposition).toContain('etcd_disk_backend_commit_duration_seconds_bucket{le="0.025"}');
     }
     const version = JSON.parse((await get(`${member.clientUrl}/version`)).text) as Record<string, string>;
     expect(version).toMatchObject({ etcdserver: expect.stringMatching(/^3\.\d+\.\d+$/) as unknown });
