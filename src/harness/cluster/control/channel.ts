@@ -1,9 +1,8 @@
 /** The gRPC channel to one endpoint. It connects when first used; `diagnose` explains its failures. */
 import { isIP, type Socket } from 'node:net';
-import { checkServerIdentity, type PeerCertificate } from 'node:tls';
-import { type ChannelCredentials, Client, connectivityState, credentials } from '@grpc/grpc-js';
-import { definedOf } from '../../../common/base/defined.ts';
+import { type ChannelCredentials, Client, connectivityState } from '@grpc/grpc-js';
 import { diagnose, EndpointError, type Diagnosis } from './endpoint-errors.ts';
+import { securityOf } from './grpc-tls.ts';
 import type { Endpoint, TlsOptions } from './settings.ts';
 
 /** Shorter than the dial timeout, because the endpoint has already failed once. */
@@ -50,7 +49,10 @@ export class Channel {
   }
 
   #create(): Client {
-    return new Client(target(this.endpoint), this.#credentials(), {
+    const { address } = this.endpoint;
+    const { credentials, options } = securityOf(this.#tls, 'host' in address ? address.host : undefined);
+    return new Client(target(this.endpoint), this.#tls ? this.#withKnownHandshakes(credentials) : credentials, {
+      ...options,
       'grpc.max_receive_message_length': -1,
       'grpc.max_send_message_length': -1,
       // Without these, a new channel inherits the backoff of a closed one and uses the proxy from the environment.
@@ -60,25 +62,10 @@ export class Channel {
       // etcd refuses pings closer together than 5 s (--grpc-keepalive-min-time).
       'grpc.keepalive_time_ms': 10_000,
       'grpc.keepalive_timeout_ms': 6_000,
-      // grpc-js would send an IP address as SNI, which RFC 6066 forbids. The certificate is checked against the address below.
-      ...('host' in this.endpoint.address && isIP(this.endpoint.address.host) !== 0
-        ? { 'grpc.ssl_target_name_override': 'localhost' }
-        : {}),
     });
   }
 
-  #credentials(): ChannelCredentials {
-    const tls = this.#tls;
-    if (tls === undefined) return credentials.createInsecure();
-    const { address } = this.endpoint;
-    const ip = 'host' in address && isIP(address.host) !== 0 ? address.host : undefined;
-    const secure = credentials.createSsl(tls.ca ?? null, tls.key ?? null, tls.cert ?? null, {
-      ...definedOf({
-        rejectUnauthorized: tls.insecureSkipVerify === true ? false : undefined,
-        checkServerIdentity:
-          ip === undefined ? undefined : (_name: string, cert: PeerCertificate) => checkServerIdentity(ip, cert),
-      }),
-    });
+  #withKnownHandshakes(secure: ChannelCredentials): ChannelCredentials {
     const createConnector = secure._createSecureConnector.bind(secure);
     secure._createSecureConnector = (...args) => {
       const connector = createConnector(...args);

@@ -1,15 +1,10 @@
 /** The load client on @grpc/grpc-js, to cross-check the lean client with the standard library. */
-import {
-  type ChannelCredentials,
-  Client,
-  connectivityState,
-  credentials,
-  Metadata,
-  type ServiceError,
-} from '@grpc/grpc-js';
+import { Client, connectivityState, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { METHODS } from '../../../common/api/index.ts';
+import { securityOf } from '../../cluster/control/grpc-tls.ts';
 import type { LoadRequest } from '../../workload/index.ts';
 import { codecs } from '../../../common/wire/messages/index.ts';
+import { addressOf } from './lean.ts';
 import { NO_REPLY, RequestMessage, deliver, digest, loadError } from './messages.ts';
 import type { LoadClient, LoadClientOptions, LoadCaller } from './types.ts';
 
@@ -17,11 +12,12 @@ const raw = (bytes: Buffer): Buffer => bytes;
 
 /** Opens `options.connections` channels, each with a connection of its own. */
 export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
-  const security = securityOf(options);
   const clients = Array.from({ length: options.connections }, (_, i) => {
     const endpoint = options.endpoints[i % options.endpoints.length]!;
-    // By default, channels to the same address share a connection.
-    return new Client(endpoint, security, {
+    const security = securityOf(options.tls, addressOf(endpoint).host);
+    return new Client(endpoint, security.credentials, {
+      ...security.options,
+      // By default, channels to the same address share a connection.
       'grpc.use_local_subchannel_pool': 1,
       'grpc.max_receive_message_length': -1,
     });
@@ -109,11 +105,4 @@ function watchMetadata(metadata: Metadata): Metadata {
   const own = metadata.clone();
   own.set('hasleader', 'true');
   return own;
-}
-
-function securityOf({ tls }: LoadClientOptions): ChannelCredentials {
-  if (tls === undefined) return credentials.createInsecure();
-  const bytes = (part: Uint8Array | undefined): Buffer | null => (part === undefined ? null : Buffer.from(part));
-  const rejectUnauthorized = tls.insecureSkipVerify !== true;
-  return credentials.createSsl(bytes(tls.ca), bytes(tls.key), bytes(tls.cert), { rejectUnauthorized });
 }

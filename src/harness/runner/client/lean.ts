@@ -143,7 +143,7 @@ export function leanLoadClient(
 }
 
 /** `endpoint`: `host:port` or `[IPv6]:port`. */
-function addressOf(endpoint: string): { host: string; port: number } {
+export function addressOf(endpoint: string): { host: string; port: number } {
   const colon = endpoint.lastIndexOf(':');
   return { host: endpoint.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(endpoint.slice(colon + 1)) };
 }
