@@ -41,11 +41,12 @@ export function typedTexts(table: OptionTable, argv: readonly string[], command:
   }
   if (positionals.length > 0) {
     // The word may be the password, so it is not repeated.
-    if (argv.some((word) => /^--[\w-]*user(=|$)/.test(word))) {
-      throw new UsageError('unexpected argument: write --user NAME:PASSWORD, in quotes if it has a space');
+    const [secret] = [...texts].find(([one, typed]) => one.isSecret === true && typed.length > 0) ?? [];
+    if (secret !== undefined) {
+      throw new UsageError(
+        `unexpected argument: write ${secret.flag} ${secret.placeholder}, in quotes if it has a space`,
+      );
     }
-    if (argv.some((word) => /^--[\w-]*header(=|$)/.test(word)))
-      throw new UsageError('unexpected argument: write --prometheus-header NAME=VALUE, in quotes if it has a space');
     throw new UsageError(`unexpected argument '${positionals[0]}': see etcdmark ${command} --help`);
   }
   return texts;

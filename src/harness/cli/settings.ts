@@ -55,9 +55,11 @@ export function settingsOf({ env, fileText, command, commands, globalOptions }: 
     const { flag } = option;
     const name = flag.slice(2);
     const variable = variableOf(name);
-    const text = option.isUnshared ? undefined : env[variable];
+    const ifShared = <T>(value: T): T | undefined =>
+      option.isUnshared || (typeof value === 'string' && option.isForOthers?.(value)) ? undefined : value;
+    const text = ifShared(env[variable]);
     if (text !== undefined) return text === '' ? [] : [{ flag, source: variable, words: [`${flag}=${text}`] }];
-    const written = (isRecord(ofCommand) ? ofCommand[name] : undefined) ?? (option.isUnshared ? undefined : file[name]);
+    const written = (isRecord(ofCommand) ? ofCommand[name] : undefined) ?? ifShared(file[name]);
     const isPairs = isRecord(written) && option.isList === true && option.placeholder?.includes('=') === true;
     const value = isPairs ? Object.entries(written).map(([key, one]) => `${key}=${textOf(one, key)}`) : written;
     // `report` is a command and an option of another one.

@@ -31,6 +31,10 @@ export interface Option<T = unknown> {
   /** A positional argument that `etcdmark.yaml` and a variable can set too. */
   readonly isSettable?: boolean;
   readonly isRequired?: boolean;
+  /** No error repeats a word that can be a part of its value. */
+  readonly isSecret?: boolean;
+  /** Whether a value in its variable or at the top of `etcdmark.yaml` is for another command's option of this name. */
+  readonly isForOthers?: (text: string) => boolean;
   /** `--help` shows `--no-color` instead of `--color`. */
   readonly isOnByDefault?: boolean;
   /** The heading in `--help`. */
@@ -94,6 +98,10 @@ export function toggle(flag: string, help: string, isOnByDefault = false): Optio
 /** The command does not run without this argument. */
 export function required<T>(optional: Option<T | undefined>): Option<T> {
   return { ...optional, isRequired: true, read: (texts) => optional.read(texts)! };
+}
+
+export function secret<T>(one: Option<T>): Option<T> {
+  return { ...one, isSecret: true };
 }
 
 /** Lists the options under a heading of their own in `--help`. */

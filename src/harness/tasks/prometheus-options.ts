@@ -4,7 +4,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
 import { readHistory, type History, type Period } from '../cluster/metrics/history.ts';
 import type { TaskContext } from './context.ts';
-import { grouped, listOption, option, seconds, text, type Kind, type Values } from './options.ts';
+import { grouped, listOption, option, seconds, secret, text, type Kind, type Values } from './options.ts';
 
 const address: Kind<URL> = {
   placeholder: 'URL',
@@ -57,11 +57,9 @@ export const PROMETHEUS_OPTIONS = grouped('Prometheus', {
   untilMs: option('--until', instant, 'Look back from this time, in UTC unless it has an offset (default: now)'),
   selector: option('--selector', labelSelector, 'Labels of the cluster, if there are several: job=etcd,cluster=prod'),
   prometheusTokenFile: option('--prometheus-token-file', text('FILE'), 'File with a bearer token for Prometheus'),
-  prometheusUser: option('--prometheus-user', text('NAME:PASSWORD'), 'User of Prometheus'),
-  prometheusHeader: listOption(
-    '--prometheus-header',
-    header,
-    "HTTP header, such as Mimir's X-Scope-OrgID=TENANT; can be repeated",
+  prometheusUser: secret(option('--prometheus-user', text('NAME:PASSWORD'), 'User of Prometheus')),
+  prometheusHeader: secret(
+    listOption('--prometheus-header', header, "HTTP header, such as Mimir's X-Scope-OrgID=TENANT; can be repeated"),
   ),
   prometheusCacert: option('--prometheus-cacert', text('FILE'), 'CA certificate that verifies Prometheus'),
 });

@@ -15,6 +15,7 @@ import {
   listOption,
   milliseconds,
   option,
+  secret,
   text,
   toggle,
   wholeNumber,
@@ -34,7 +35,7 @@ export const CONNECTION_OPTIONS = {
   cert: option('--cert', text('FILE'), 'Client certificate for the endpoints'),
   key: option('--key', text('FILE'), 'Private key of the client certificate'),
   insecureSkipTlsVerify: toggle('--insecure-skip-tls-verify', 'Do not verify the certificates of the endpoints'),
-  user: option('--user', text('NAME:PASSWORD'), 'User of the endpoints'),
+  user: secret(option('--user', text('NAME:PASSWORD'), 'User of the endpoints')),
   metricsEndpoints: option(
     '--metrics-endpoints',
     text('URL,...'),

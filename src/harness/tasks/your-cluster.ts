@@ -13,7 +13,11 @@ import { MEMBER_OPTIONS, PEER_OPTIONS } from './target-options.ts';
 export const objectCount = wholeNumber(1, 10_000_000);
 
 export const YOUR_CLUSTER = grouped('Your cluster', {
-  nodes: option('--nodes', objectCount, 'Nodes of the cluster; their steady load adds to that of the profile'),
+  nodes: {
+    ...option('--nodes', objectCount, 'Nodes of the cluster; their steady load adds to that of the profile'),
+    // `fleet` still takes a label selector under this name.
+    isForOthers: (value: string) => /[a-z][=/]|!=/i.test(value),
+  },
   pods: option('--pods', objectCount, `Pods of the cluster (default: ${PODS_PER_NODE} per node)`),
   databaseBytes: option(
     '--database-size',

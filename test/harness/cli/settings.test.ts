@@ -56,6 +56,16 @@ run:
     expect(words('plan', { fileText })).toEqual(['--pods=20.000', '--endpoints=a:1,b:2']);
   });
 
+  it.each(['role=etcd', 'node-role.kubernetes.io/etcd'])('leave the label selector nodes: %s to fleet', (label) => {
+    for (const given of [{ fileText: `nodes: ${label}` }, { env: { ETCDMARK_NODES: label } }]) {
+      expect([words('fleet', given), words('probe', given)]).toEqual([[`--nodes=${label}`], []]);
+    }
+  });
+
+  it('pass on a mistyped number of nodes, so that it is refused', () => {
+    expect(words('probe', { fileText: 'nodes: three hundred' })).toEqual(['--nodes=three hundred']);
+  });
+
   it('take names with values as a mapping', () => {
     const fileText = 'set:\n  jobs: 500\n  job-duration: 8m';
     expect(words('plan', { fileText })).toEqual(['--set=jobs=500', '--set=job-duration=8m']);

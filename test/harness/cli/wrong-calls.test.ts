@@ -25,6 +25,13 @@ describe('a wrong call', () => {
     [['probe', '--xyzzy'], 2, /unknown flag --xyzzy: see etcdmark probe --help/],
     [['probe', '--budgett', '8ms'], 2, /unknown flag --budgett: did you mean --budget\?/],
     [['advise', 'a', 'b'], 2, /unexpected argument 'b': see etcdmark advise --help/],
+    [['diagnose', '--user', 'al:two', 'words'], 2, /unexpected argument: write --user NAME:PASSWORD, in quotes/],
+    [
+      ['diagnose', '--prometheus-user=al:two', 'words'],
+      2,
+      /unexpected argument: write --prometheus-user NAME:PASSWORD/,
+    ],
+    [['diagnose', '--prometheus-header', 'A:', 'b'], 2, /unexpected argument: write --prometheus-header NAME=VALUE/],
     [['probe', '--json=yes'], 2, /--json takes no value: remove '=yes'/],
     [['probe', '/dev/null/etcd'], 2, /\/dev\/null\/etcd is below a file: give the directory for etcd’s data/],
     [['backup', 'check'], 2, /the backup is missing: etcdmark backup check FILE/],

@@ -3,7 +3,17 @@ import { isSea } from 'node:sea';
 import { UsageError } from '../../../common/base/errors.ts';
 import { checkBackups } from '../../backup/index.ts';
 import { controlOptions } from '../../cluster/control/index.ts';
-import { existingDirectory, listOption, oneOf, option, percent, required, text, toggle } from '../../tasks/options.ts';
+import {
+  existingDirectory,
+  listOption,
+  oneOf,
+  option,
+  percent,
+  required,
+  secret,
+  text,
+  toggle,
+} from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { print } from '../print.ts';
 
@@ -30,7 +40,7 @@ export const backupCommand = defineCommand({
       existingDirectory,
       'Unpack and restore in this directory (default: the temporary directory)',
     ),
-    user: option('--user', text('NAME:PASSWORD'), 'A user of the backup with the role root, if it has users'),
+    user: secret(option('--user', text('NAME:PASSWORD'), 'A user of the backup with the role root, if it has users')),
     skipHashCheck: toggle('--skip-hash-check', 'Accept a database without a checksum, copied from a data directory'),
   },
   run: async (args, context) => {

@@ -78,6 +78,7 @@ const OPTIONS = {
   // Earlier releases had the selector under this name.
   nodes: {
     ...PROBED_CLUSTER.nodes,
+    isForOthers: () => false,
     read: (texts: readonly string[]) =>
       /^\s*[\d.,_' ]+k?\s*$/i.test(texts[0] ?? '0') ? PROBED_CLUSTER.nodes.read(texts) : texts[0],
   },
