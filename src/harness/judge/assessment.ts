@@ -9,6 +9,8 @@ import { judgementOf } from './run.ts';
 /** What decided an assessment: the probe, or a reason of one of its runs. */
 export type Decision = { readonly verdict: Verdict; readonly probe: Probe } | (Reason & { readonly run: Run });
 
+const NOT_MEASURED = { metric: 'not-measured', text: 'Nothing was measured.' };
+
 /** Doubts that the Yes of a probe does not settle: what was not seen, and what can be too rare for the probe. */
 const BEYOND_PROBE: readonly string[] = [
   'partial',
@@ -31,7 +33,11 @@ export function decisionOf(runs: readonly Run[]): Decision | undefined {
       if (verdict === 'pass') return metric === DISK_METRICS.wal;
       return verdict === 'fail' || BEYOND_PROBE.includes(metric) || !isAsProbed(run);
     });
-  return worstFirst<Decision>([...(probe ? [{ verdict: probe.verdict, probe }] : []), ...ofLoads])[0];
+  // An earlier release can have failed a load for a reason that today's rules excuse.
+  const stored = runs
+    .filter((run) => loadVerdict(run) === 'fail')
+    .map((run): Decision => ({ ...(loadReasons(run)[0] ?? NOT_MEASURED), verdict: 'fail', run }));
+  return worstFirst<Decision>([...(probe ? [{ verdict: probe.verdict, probe }] : []), ...ofLoads, ...stored])[0];
 }
 
 function isAsProbed({ disk, target: { kind, neighbour, diskModel, volume } }: Run): boolean {
@@ -40,7 +46,7 @@ function isAsProbed({ disk, target: { kind, neighbour, diskModel, volume } }: Ru
 }
 
 export function assessmentVerdict(runs: readonly Run[]): Verdict {
-  return runs.some((run) => loadVerdict(run) === 'fail') ? 'fail' : (decisionOf(runs)?.verdict ?? 'inconclusive');
+  return decisionOf(runs)?.verdict ?? 'inconclusive';
 }
 
 /** What a Run shows apart from its disk probe; the decisive reasons first. */

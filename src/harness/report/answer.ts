@@ -1,5 +1,5 @@
 /** What a script reads first in a result: its answer in words, and a code for what decided it. */
-import { decisionOf, loadReasons, loadVerdict } from '../judge/index.ts';
+import { decisionOf, loadReasons } from '../judge/index.ts';
 import { worstFirst } from '../judge/disk.ts';
 import type { Probe, Run } from '../results/run/index.ts';
 import { flat } from './blocks.ts';
@@ -33,9 +33,8 @@ function reasonOf(result: Result): string {
       return runReason(worstFirst(result.disks)[0]!.run);
     case 'assessment': {
       const decided = decisionOf(result.runs);
-      if (decided?.verdict === result.verdict) return 'probe' in decided ? probeReason(decided.probe) : decided.metric;
-      const failed = result.runs.find((run) => loadVerdict(run) === 'fail');
-      return failed ? runReason(failed) : 'not-measured';
+      if (decided === undefined) return 'not-measured';
+      return 'probe' in decided ? probeReason(decided.probe) : decided.metric;
     }
     case 'gate':
       return (

@@ -23,6 +23,11 @@ describe('a probe that passed', () => {
     expect([decisionOf(runs)?.verdict, assessmentVerdict(runs)]).toEqual([verdict, verdict]);
   });
 
+  it('does not outweigh the stored fail of a load', () => {
+    const stored: Run = { ...run({ disk, ...syncsOf(16) }), verdict: 'fail' };
+    expect(decisionOf([stored])).toMatchObject({ verdict: 'fail', metric: 'server.walFsyncMs.p99', run: stored });
+  });
+
   it('decides also if it belongs to a later run, but settles no load without it', () => {
     expect(decisionOf([run(), run({ disk })])).toEqual({ verdict: 'pass', probe: disk });
     expect(assessmentVerdict([run(syncsOf(16)), run({ disk })])).toBe('inconclusive');

@@ -37,6 +37,16 @@ it('keeps the line of a probe for scripts', async () => {
   );
 });
 
+it.each([
+  [1, 'the test was too short'],
+  [6, 'it is too close to a limit'],
+])('says why syncs of %i ms are inconclusive, and once what to do', async (medianMs, why) => {
+  const disk = buildProbe({ samples: 50, medianMs, changes: { verdict: 'inconclusive', secondsToDecide: 20 } });
+  const text = await summaryOf(assessmentOf([{ ...buildRun({ durationS: 2 }), disk }]));
+  expect(text).toContain(`is inconclusive: ${why}`);
+  expect(text.match(/probe (for )?longer/gi)).toHaveLength(1);
+});
+
 it.each([1, 40])('fits an assessment with syncs of %i ms, with its settings', async (fsyncMedianMs) => {
   const runs = ['a', 'b', 'c'].map((name) => buildRun({ durationS: 2, name, fsyncMedianMs }));
   const text = await summaryOf(assessmentOf(runs));

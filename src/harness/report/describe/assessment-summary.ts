@@ -1,5 +1,5 @@
 /** An assessment at a glance: one answer, the checks of the probe, a row for each load, and the settings. */
-import { assessmentVerdict, decisionOf, loadReasons, loadVerdict } from '../../judge/index.ts';
+import { assessmentVerdict, decisionOf, loadVerdict } from '../../judge/index.ts';
 import { countOf, formatMs, type Probe, type Recommendation, type Run, type Verdict } from '../../results/run/index.ts';
 import { type AnswerBlock, type CheckRow, type Figure, type Item, worstMarksFirst } from '../blocks.ts';
 import { settingText } from './advice.ts';
@@ -14,11 +14,11 @@ export function assessmentSummary(
   const verdict = assessmentVerdict(runs);
   const probe = runs.find((run) => run.disk !== undefined)?.disk;
   const decided = decisionOf(runs);
-  const isByProbe = decided?.verdict === verdict && 'probe' in decided;
-  const byLoad = decided?.verdict === verdict && 'run' in decided ? decided : failedLoad(runs);
+  const isByProbe = decided !== undefined && 'probe' in decided;
+  const byLoad = isByProbe ? undefined : decided;
   const undecided = verdict === 'pass' ? runs.filter((run) => loadVerdict(run) !== 'pass') : [];
   const notes: Item[] = [
-    ...(isByProbe || byLoad === undefined ? [] : [{ mark: verdict, text: byLoad.text }]),
+    ...(byLoad === undefined ? [] : [{ mark: verdict, text: byLoad.text }]),
     ...(probe ? probeNotes(probe) : []),
     ...(undecided.length === 0
       ? []
@@ -41,11 +41,6 @@ export function assessmentSummary(
       ),
     ].filter(Boolean),
   };
-}
-
-function failedLoad(runs: readonly Run[]): { run: Run; text: string } | undefined {
-  const run = runs.find((one) => loadVerdict(one) === 'fail');
-  return run && { run, text: loadReasons(run)[0]?.text ?? 'Nothing was measured.' };
 }
 
 function loadSentence(verdict: Verdict, run: Run | undefined, probe: Probe | undefined): string {

@@ -46,6 +46,8 @@ export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [
   const actions = actionsFor(first, findings, recommendations);
   if (summary) {
     const titles = actions.map(({ title = '' }): Item => ({ mark: 'warning', text: title }));
+    // The answer has the next step of an inconclusive probe already.
+    const isSaid = head.verdict === 'inconclusive' && probe?.verdict === 'inconclusive';
     return answer({
       ...head,
       notes: [
@@ -55,7 +57,9 @@ export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [
       ],
       next: [
         ...head.next,
-        ...(head.verdict === 'pass' ? [] : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
+        ...(head.verdict === 'pass' || isSaid
+          ? []
+          : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
       ],
     });
   }
@@ -113,7 +117,7 @@ function syncsText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefi
     sharedDiskText(slowest),
     diskModel && `Only the members were slowed down to ${diskModel}`,
     neighbour && `Only the members ran beside ${neighbour}`,
-    'The members’ figure includes waits for a CPU, and comes from buckets that double from 1 ms',
+    'The members’ figure includes waits for a CPU, and is interpolated from a histogram',
   ];
   return `${joined(sentences, '. ')}.`;
 }

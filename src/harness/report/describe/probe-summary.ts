@@ -1,6 +1,7 @@
 /** A probe at a glance: the answer, one row for each check, and the next step. */
 import { DEFAULT_THRESHOLDS, isRemark, latePercent, obstacleOf } from '../../judge/index.ts';
 import { RESOURCES } from '../../judge/resources.ts';
+import { WELL_WITHIN_SHARE } from '../../judge/syncs.ts';
 import { judgedLatency, judgedName, liveEtcdTexts, recipeView } from '../../probe/index.ts';
 import {
   besideLimit,
@@ -47,7 +48,7 @@ export function probeSummary(
 
 /** `/var/lib/etcd is good for etcd (300 nodes)`. */
 export function probeSentence(probe: Probe): string {
-  const { path, verdict, plan, decidedBy = 'wal-fsync', budget } = probe;
+  const { path, verdict, plan, budget } = probe;
   const cluster = clusterText(probe.cluster);
   const holds = cluster === undefined ? '' : ` (${cluster})`;
   // A looser budget says nothing about etcd's own limit.
@@ -55,10 +56,18 @@ export function probeSentence(probe: Probe): string {
   const goal = plan ? 'the plan' : isOwnBudget ? `a budget of ${formatMs(budget.p99Ms)}` : 'etcd';
   if (verdict === 'pass') return `${path} ${goal === 'etcd' ? 'is good for' : 'meets'} ${goal}${holds}`;
   if (verdict === 'fail') return `${path} ${faultOf(probe)} for ${goal}${holds}`;
-  const isMeasured =
-    probe.checks?.find(({ id }) => id === decidedBy)?.measured !== undefined || decidedBy === 'wal-fsync';
-  const why = obstacleOf(probe) ?? (isMeasured ? 'it is too close to a limit' : 'not everything was measured');
-  return `${path} is inconclusive${holds}: ${why}`;
+  return `${path} is inconclusive${holds}: ${obstacleOf(probe) ?? doubtOf(probe)}`;
+}
+
+function doubtOf(probe: Probe): string {
+  const { checks = [], decidedBy } = probe;
+  const { measured, needed = 0 } =
+    decidedBy === undefined
+      ? { measured: judgedLatency(probe).p99 ?? undefined, needed: budgetOf(probe) }
+      : (checks.find(({ id }) => id === decidedBy) ?? {});
+  if (measured === undefined) return 'not everything was measured';
+  const isFar = measured < WELL_WITHIN_SHARE * needed && !RESOURCES.some(({ id }) => id === decidedBy);
+  return isFar && !isAtLimit(probe) ? 'the test was too short' : 'it is too close to a limit';
 }
 
 /** As a line of progress. */
