@@ -48,6 +48,13 @@ const MODES: Record<string, { include?: string[]; exclude?: string[] }> = {
   install: { include: INSTALL },
 };
 
+const WORKERS: Record<string, number> = {
+  // These wait for much of their time.
+  long: 3,
+  // `fleet probe` would take the members of another installation for a live cluster on its disk.
+  install: 1,
+};
+
 export default defineConfig(({ mode }) => ({
   test: {
     include: ['test/**/*.test.ts'],
@@ -60,9 +67,9 @@ export default defineConfig(({ mode }) => ({
     // The default of one second is too short on a busy machine.
     expect: { poll: { timeout: 30_000 } },
     pool: 'forks',
-    // Pure code has no state that one test file could leave to the next.
-    isolate: mode !== 'fast',
-    // `fleet probe` would take the members of another installation for a live cluster on its disk.
-    maxWorkers: mode === 'install' ? 1 : 2,
+    // Loading the modules anew for each file would take half of the time. So a test restores what it changes in its process, and a
+    // file with `vi.mock` belongs to the long tests.
+    isolate: mode !== 'fast' && mode !== 'short',
+    maxWorkers: WORKERS[mode] ?? 2,
   },
 }));
