@@ -66,6 +66,8 @@ export default defineConfig(({ mode }) => ({
     hookTimeout: 300_000,
     // The default of one second is too short on a busy machine.
     expect: { poll: { timeout: 30_000 } },
+    // A host that stops this machine for seconds costs a real cluster its leader. The reporter lists what needed a second try.
+    retry: process.env['CI'] && (mode === 'long' || mode === 'install') ? 1 : 0,
     pool: 'forks',
     // Loading the modules anew for each file would take half of the time. So a test restores what it changes in its process, and a
     // file with `vi.mock` belongs to the long tests.
