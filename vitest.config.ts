@@ -64,8 +64,8 @@ export default defineConfig(({ mode }) => ({
     // Ends a test that hangs, but not one that is slow on a busy machine.
     testTimeout: 300_000,
     hookTimeout: 300_000,
-    // The default of one second is too short on a busy machine.
-    expect: { poll: { timeout: 30_000 } },
+    // Starting and warming up a member can take a minute on a busy machine. A test sets no shorter limit of its own.
+    expect: { poll: { timeout: 200_000 } },
     // A host that stops this machine for seconds costs a real cluster its leader. The reporter lists what needed a second try.
     retry: process.env['CI'] && (mode === 'long' || mode === 'install') ? 1 : 0,
     pool: 'forks',

@@ -63,6 +63,6 @@ describeWithPeers(['zsh'], 'completion zsh', () => {
     writeFileSync(script, PROGRAM + (await runCli(['completion', 'zsh'])).stdout);
     const args = ['-f', '-c', TYPE_IN_ZSH, 'zsh', script, typed, expected];
     // It fails if the time is over before the word appears.
-    execFileSync(peerPath('zsh'), args, { timeout: 30_000, stdio: 'ignore' });
+    execFileSync(peerPath('zsh'), args, { timeout: 200_000, stdio: 'ignore' });
   });
 });

@@ -13,8 +13,8 @@ import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 
 const CALIBRATION = ['null-server-process', 'load-process'];
-const TIMEOUT_MS = 60_000;
-const GONE_WITHIN_MS = 10_000;
+/** Longer than a test may take, so that nothing ends by itself. */
+const DURATION = '10m';
 
 let root: string;
 let program: ChildProcess | undefined;
@@ -72,7 +72,7 @@ function descendantsOf(root: number): Started[] {
 /** Kills the program when all `wanted` processes run, and expects all its processes and directories to disappear. */
 async function killWhile(args: readonly string[], wanted: readonly string[]): Promise<void> {
   const env = { ...process.env, TMPDIR: root };
-  const options = ['--output', join(root, 'runs'), '--duration', '60s', '--quiet'];
+  const options = ['--output', join(root, 'runs'), '--duration', DURATION, '--quiet'];
   const main = fileURLToPath(compiledEntry('main.js'));
   program = spawn(process.execPath, [main, 'run', ...args, ...options], { env, stdio: 'ignore' });
   const { pid } = program;
@@ -80,50 +80,40 @@ async function killWhile(args: readonly string[], wanted: readonly string[]): Pr
     started = descendantsOf(pid!);
     return wanted.filter((name) => !started.some(({ command }) => command.includes(name)));
   };
-  await expect.poll(missing, { timeout: TIMEOUT_MS / 2, interval: 50 }).toEqual([]);
+  await expect.poll(missing, { interval: 50 }).toEqual([]);
   program.kill('SIGKILL');
   const left = (): string[] => started.filter(isAlive).map(({ command }) => command);
-  await expect.poll(left, { timeout: GONE_WITHIN_MS, interval: 50 }).toEqual([]);
+  await expect.poll(left, { interval: 50 }).toEqual([]);
   const directories = (): string[] => readdirSync(root).filter((name) => name.startsWith('etcdmark-'));
-  await expect.poll(directories, { timeout: GONE_WITHIN_MS, interval: 50 }).toEqual([]);
+  await expect.poll(directories, { interval: 50 }).toEqual([]);
 }
 
 describe.skipIf(!existsSync('/proc/self/stat'))('after a SIGKILL', () => {
-  it('no process of the calibration is left', () => killWhile(['check-perf-s'], CALIBRATION), TIMEOUT_MS);
+  it('no process of the calibration is left', () => killWhile(['check-perf-s'], CALIBRATION));
 
-  it(
-    'no bundled member, load generator or watcher is left',
-    () => killWhile(['event-flood', '--members', '3'], ['--name=member-3', 'load-process', 'etcdmark-guard']),
-    TIMEOUT_MS,
-  );
+  it('no bundled member, load generator or watcher is left', () =>
+    killWhile(['event-flood', '--members', '3'], ['--name=member-3', 'load-process', 'etcdmark-guard']));
 
   describeWithPeers(['etcd'], 'with a real etcd', () => {
-    it(
-      'no etcd is left',
-      () => killWhile(['check-perf-s', '--etcd', 'etcd', '--members', '1'], ['--name=member-1', 'load-process']),
-      TIMEOUT_MS,
-    );
+    it('no etcd is left', () =>
+      killWhile(['check-perf-s', '--etcd', 'etcd', '--members', '1'], ['--name=member-1', 'load-process']));
   });
 });
 
 /** `timeout` and `systemctl stop` signal the whole process group. */
-it(
-  'after a SIGTERM to its process group, a run is stored and marked as partial',
-  async () => {
-    const runs = join(root, 'runs');
-    const main = fileURLToPath(compiledEntry('main.js'));
-    const args = ['run', 'event-flood', '--members', '1', '--duration', '60s', '--json', '--output', runs];
-    const child = spawn(process.execPath, [main, ...args], { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
-    program = child;
-    const output = { stdout: '', stderr: '' };
-    child.stdout.on('data', (text: Buffer) => (output.stdout += text.toString()));
-    child.stderr.on('data', (text: Buffer) => (output.stderr += text.toString()));
-    await expect.poll(() => output.stderr, { timeout: TIMEOUT_MS / 2 }).toContain('event-flood: rise');
-    const closed = once(child, 'close');
-    process.kill(-child.pid!, 'SIGTERM');
-    expect(await closed).toEqual([130, null]);
-    expect(JSON.parse(output.stdout)).toMatchObject({ kind: 'run', partial: true });
-    expect(readdirSync(runs)).toHaveLength(1);
-  },
-  TIMEOUT_MS,
-);
+it('after a SIGTERM to its process group, a run is stored and marked as partial', async () => {
+  const runs = join(root, 'runs');
+  const main = fileURLToPath(compiledEntry('main.js'));
+  const args = ['run', 'event-flood', '--members', '1', '--duration', DURATION, '--json', '--output', runs];
+  const child = spawn(process.execPath, [main, ...args], { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+  program = child;
+  const output = { stdout: '', stderr: '' };
+  child.stdout.on('data', (text: Buffer) => (output.stdout += text.toString()));
+  child.stderr.on('data', (text: Buffer) => (output.stderr += text.toString()));
+  await expect.poll(() => output.stderr).toContain('event-flood: rise');
+  const closed = once(child, 'close');
+  process.kill(-child.pid!, 'SIGTERM');
+  expect(await closed).toEqual([130, null]);
+  expect(JSON.parse(output.stdout)).toMatchObject({ kind: 'run', partial: true });
+  expect(readdirSync(runs)).toHaveLength(1);
+});

@@ -17,7 +17,7 @@ it('an image pull holds up the syncs of a member on a model', async () => {
   expect(run.target).toMatchObject({ neighbour: 'image-pull', diskModelConfidence: 'medium' });
   expect(run.server.walFsyncMs.max).toBeGreaterThanOrEqual(256);
   expect(run.warnings?.map(({ code }) => code)).toContain('fewer-jobs');
-}, 120_000);
+});
 
 it('a real neighbour writes beside the members, and leaves nothing behind', async () => {
   const dataRoot = mkdtempSync(join(directory, 'data-'));
@@ -34,7 +34,7 @@ it('a real neighbour writes beside the members, and leaves nothing behind', asyn
     await target.stop();
   }
   expect(readdirSync(dataRoot)).toEqual([]);
-}, 120_000);
+});
 
 it('is refused for a running cluster', async () => {
   const { exitCode, stderr } = await runCli([

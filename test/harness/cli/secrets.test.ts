@@ -34,7 +34,7 @@ describeWithPeers(['etcd', 'openssl'], 'no secret is printed or stored', () => {
     await control.userGrantRole({ user: 'root', role: 'root' });
     await control.authEnable({});
     control.close();
-  }, 60_000);
+  });
 
   afterAll(async () => {
     await etcd.stop();
@@ -70,7 +70,7 @@ describeWithPeers(['etcd', 'openssl'], 'no secret is printed or stored', () => {
     const stored = files.filter((path) => path.endsWith('run.json'));
     for (const format of ['html', 'markdown', 'text'])
       await expectClean(['report', ...stored, '--format', format], [0]);
-  }, 120_000);
+  });
 
   it('by the commands that look at a running cluster', async () => {
     const flags = ['--endpoints', etcd.endpoint, ...tls, '--user', `root:${PASSWORD}`, '--verbose'];
@@ -80,7 +80,7 @@ describeWithPeers(['etcd', 'openssl'], 'no secret is printed or stored', () => {
     await expectClean(['runbook', 'recover-space', ...flags], [0]);
     await expectClean(['runbook', 'recover-space', ...flags, '--json'], [0]);
     await expectClean(['learn', ...flags, '--for', '1s', '--output', join(root, 'learned.yaml')], [1]);
-  }, 60_000);
+  });
 
   it('in errors', async () => {
     const { endpoint } = etcd;

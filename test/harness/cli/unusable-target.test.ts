@@ -118,7 +118,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     );
     expect(stderr).toContain('--cert /etc/kubernetes/pki/etcd/healthcheck-client.crt');
     expect(exitCode).toBe(1);
-  }, 60_000);
+  });
 
   it('that holds Kubernetes data is reported before the calibration', async () => {
     etcd = await startRealEtcd();
@@ -128,7 +128,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     const { exitCode, stderr } = await runCli(['run', 'event-flood', '--endpoints', etcd.endpoint]);
     expect(stderr).toMatch(/^etcdmark: this cluster holds 1 Kubernetes key under \/registry\/[^\n]*\n$/);
     expect(exitCode).toBe(2);
-  }, 60_000);
+  });
 });
 
 const refusal = mountRefusal();
@@ -158,7 +158,7 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     const target = startTarget({ kind: 'bundled', members: 1, dataRoot: volume.path }, { clock: realClock() });
     await expect(target).rejects.toThrow('the volume ran full');
     rmSync(others);
-  }, 60_000);
+  });
 
   it('that runs full during the load is named as the cause, and the run is stored', async () => {
     volume.resize(400);
@@ -167,7 +167,7 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     const progress = new TextStream();
     const load = ['run', 'large-objects', '--data-root', volume.path, '--output', output, ...flags];
     const running = runCli(load, { stderr: progress });
-    await expect.poll(() => progress.text, { timeout: 60_000 }).toContain('large-objects: mix');
+    await expect.poll(() => progress.text).toContain('large-objects: mix');
     volume.fill();
     const { exitCode, stdout, stderr } = await running;
     // No verdict on the target, which has failed requests only because of the volume.
@@ -179,5 +179,5 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     expect(run.verdict).toBe('inconclusive');
     expect(judge(run).headline).toMatch(/^This load says nothing about the target, because the volume ran full/);
     expect(readdirSync(volume.path)).toEqual(['filler']);
-  }, 120_000);
+  });
 });

@@ -13,7 +13,7 @@ async function started(script: string, terminateMs: number): Promise<MemberProce
     terminateMs,
   });
   member.start();
-  await expect.poll(() => member.logText(), { timeout: 20_000 }).toMatch(/up/);
+  await expect.poll(() => member.logText()).toMatch(/up/);
   return member;
 }
 

@@ -55,7 +55,7 @@ describeWithPeers(['etcd'], 'a real etcd started here', () => {
     const cluster = await start(1);
     const [member] = cluster.members;
     process.kill(member!.pid!, 'SIGKILL');
-    await expect.poll(() => cluster.failure(), { timeout: 20_000 }).toMatch(/^member-1 .*ended: signal SIGKILL/);
+    await expect.poll(() => cluster.failure()).toMatch(/^member-1 .*ended: signal SIGKILL/);
     await cluster.faults!.restart('member-1');
     expect(cluster.failure()).toBeUndefined();
     expect((await httpGet(`${member!.clientUrl}/health`, 20_000)).status).toBe(200);

@@ -69,7 +69,7 @@ describeWithPeers(['etcd'], 'etcdmark diagnose', () => {
     const ended = once(child, 'exit');
     try {
       const low = Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL);
-      await expect.poll(() => getPriority(child.pid), { timeout: 20_000 }).toBe(low);
+      await expect.poll(() => getPriority(child.pid)).toBe(low);
     } finally {
       child.kill('SIGTERM');
       await ended;

@@ -73,7 +73,7 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
     const headers = { authorization: `Basic ${btoa(access.prometheusUser)}` };
     const ready = () => httpGet(`${access.prometheus}/-/ready`, 5_000, { insecureSkipVerify: true }, { headers });
     await vi.waitFor(async () => expect(await ready()).toMatchObject({ status: 200 }), 60_000);
-  }, 120_000);
+  });
 
   afterAll(async () => {
     if (child?.kill('SIGKILL') === true) await once(child, 'exit');

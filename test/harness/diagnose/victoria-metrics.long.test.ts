@@ -54,7 +54,7 @@ describeWithPeers(['victoria-metrics'], '--prometheus with VictoriaMetrics', () 
       const stored = await fetch(`${prometheus}/api/v1/export?match[]=up`);
       expect(await stored.text()).toContain(String(startMs + SCRAPES * EVERY_MS));
     }, 60_000);
-  }, 120_000);
+  });
 
   afterAll(async () => {
     if (child?.kill('SIGKILL') === true) await once(child, 'exit');

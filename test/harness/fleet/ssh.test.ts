@@ -98,7 +98,7 @@ describe.skipIf(!hasSshd)('over ssh', () => {
     const child = fleet('--hosts', 'node-1,node-2', '--duration', '60s');
     const ended = outputOf(child);
     // The first probe writes its files.
-    await expect.poll(() => readdirSync(data).length, { timeout: 200_000 }).toBeGreaterThan(0);
+    await expect.poll(() => readdirSync(data).length).toBeGreaterThan(0);
     // A tool that an agent starts looks like a third agent between fork and exec.
     await expect.poll(agents).toHaveLength(2);
     child.kill(signal);
@@ -126,7 +126,7 @@ describe.skipIf(!hasSshd)('over ssh', () => {
       const killed = run(60);
       const ended = outputOf(killed);
       // On each host: the agent, the load and a watch.
-      await expect.poll(() => agents().length, { timeout: 100_000 }).toBe(6);
+      await expect.poll(() => agents().length).toBe(6);
       killed.kill('SIGKILL');
       await ended;
       await nothingIsLeft();

@@ -12,8 +12,6 @@ import { fillDatabase } from '../../../src/harness/runner/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 
-const TIMEOUT_MS = 240_000;
-
 function newFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-filled-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -29,41 +27,33 @@ async function gate(side: string, ...more: string[]): Promise<GateDocument> {
 }
 
 describeWithPeers(['etcd'], 'a filled database', () => {
-  it(
-    'gives the default gate all its subjects, and leaves no copy behind',
-    async () => {
-      const folder = newFolder();
-      const { results, notes } = await gate(`${peerPath('etcd')} data-root=${folder}`);
-      const wanted = ['listP50Ms', 'keysOnlyP50Ms', 'countP50Ms', 'watchP50Ms', 'leaseRenewalP50Ms', 'compactionP99Ms'];
-      expect(results.map(({ metric }) => metric)).toEqual(expect.arrayContaining([...wanted, 'writeP50Ms']));
-      expect(notes).toEqual([expect.stringMatching(/^Covered: .*compaction.*memory/)]);
-      expect(readdirSync(folder)).toEqual([]);
-    },
-    TIMEOUT_MS,
-  );
+  it('gives the default gate all its subjects, and leaves no copy behind', async () => {
+    const folder = newFolder();
+    const { results, notes } = await gate(`${peerPath('etcd')} data-root=${folder}`);
+    const wanted = ['listP50Ms', 'keysOnlyP50Ms', 'countP50Ms', 'watchP50Ms', 'leaseRenewalP50Ms', 'compactionP99Ms'];
+    expect(results.map(({ metric }) => metric)).toEqual(expect.arrayContaining([...wanted, 'writeP50Ms']));
+    expect(notes).toEqual([expect.stringMatching(/^Covered: .*compaction.*memory/)]);
+    expect(readdirSync(folder)).toEqual([]);
+  });
 
-  it(
-    'of a running cluster is not compacted without permission, and keeps only its own keys',
-    async () => {
-      const target = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 1 }, { clock: realClock() });
-      const control = connectControl(target.connection);
-      onTestFinished(() => target.stop().finally(() => control.close()));
-      await control.put({ key: 'mine', value: Uint8Array.of(1) });
-      const { results, notes } = await gate(
-        target.endpoints[0]!,
-        '--profile',
-        'steady-state',
-        '--allow-fill',
-        '--database-size',
-        '1MiB',
-      );
-      expect(results.map(({ metric }) => metric)).toContain('steady-state.list pods.p50Ms');
-      expect(notes[1]).toMatch(/^Not covered: .*--allow-compaction.*memory/);
-      expect((await control.range({ key: 'mine', revision: 2 })).count).toBe(1);
-      expect((await control.range({ key: '\0', rangeEnd: '\0', countOnly: true })).count).toBe(1);
-    },
-    TIMEOUT_MS,
-  );
+  it('of a running cluster is not compacted without permission, and keeps only its own keys', async () => {
+    const target = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 1 }, { clock: realClock() });
+    const control = connectControl(target.connection);
+    onTestFinished(() => target.stop().finally(() => control.close()));
+    await control.put({ key: 'mine', value: Uint8Array.of(1) });
+    const { results, notes } = await gate(
+      target.endpoints[0]!,
+      '--profile',
+      'steady-state',
+      '--allow-fill',
+      '--database-size',
+      '1MiB',
+    );
+    expect(results.map(({ metric }) => metric)).toContain('steady-state.list pods.p50Ms');
+    expect(notes[1]).toMatch(/^Not covered: .*--allow-compaction.*memory/);
+    expect((await control.range({ key: 'mine', revision: 2 })).count).toBe(1);
+    expect((await control.range({ key: '\0', rangeEnd: '\0', countOnly: true })).count).toBe(1);
+  });
 
   it('has its size, with free pages and with history that is still to compact', async () => {
     const clock = realClock();
@@ -83,26 +73,22 @@ describeWithPeers(['etcd'], 'a filled database', () => {
     expect((await control.range({ key: 'a', revision: Math.round(0.6 * header!.revision) })).count).toBe(0);
   });
 
-  it(
-    'is compacted during a run',
-    async () => {
-      const target = ['--etcd', peerPath('etcd'), '--members', '1', '--database-size', '32MiB'];
-      const { stdout } = await runCli([
-        'run',
-        'lease-churn',
-        ...target,
-        '--rate-scale',
-        '0.05',
-        '--duration',
-        '4s',
-        '--json',
-        '--output',
-        newFolder(),
-      ]);
-      const { events, profile } = JSON.parse(stdout) as Run;
-      expect(events?.map(({ kind }) => kind)).toContain('compaction');
-      expect(profile.description).toContain('on a database of 32');
-    },
-    TIMEOUT_MS,
-  );
+  it('is compacted during a run', async () => {
+    const target = ['--etcd', peerPath('etcd'), '--members', '1', '--database-size', '32MiB'];
+    const { stdout } = await runCli([
+      'run',
+      'lease-churn',
+      ...target,
+      '--rate-scale',
+      '0.05',
+      '--duration',
+      '4s',
+      '--json',
+      '--output',
+      newFolder(),
+    ]);
+    const { events, profile } = JSON.parse(stdout) as Run;
+    expect(events?.map(({ kind }) => kind)).toContain('compaction');
+    expect(profile.description).toContain('on a database of 32');
+  });
 });

@@ -32,7 +32,7 @@ it('merges the seconds of a long probe, keeps its stall, and does not take mergi
   expect(series.reduce((sum, { count }) => sum + count, 0)).toBe(walFsyncMs.count);
   expect(stalls?.longest.map(({ atS }) => Math.round(atS))).toEqual([1_000]);
   expect(sustained?.burst).toBeNull();
-}, 60_000);
+});
 
 it('stores a probe every minute, never as a pass, and replaces it with the whole', async () => {
   const partials: Probe[] = [];
@@ -50,16 +50,12 @@ it('stores a probe every minute, never as a pass, and replaces it with the whole
   expect(await readResult(path)).toMatchObject({ partial: false });
 });
 
-it.each(['backend', 'ladder', 'together'])(
-  'can show an unfinished probe of the recipe %s',
-  async (recipe) => {
-    let stored: Probe | undefined;
-    await probe(
-      { recipe, durationS: 900, minDurationS: 65 },
-      () => 50,
-      (soFar) => (stored ??= soFar),
-    );
-    expect(await render(stored!, 'markdown')).toContain('stored while the probe went on');
-  },
-  60_000,
-);
+it.each(['backend', 'ladder', 'together'])('can show an unfinished probe of the recipe %s', async (recipe) => {
+  let stored: Probe | undefined;
+  await probe(
+    { recipe, durationS: 900, minDurationS: 65 },
+    () => 50,
+    (soFar) => (stored ??= soFar),
+  );
+  expect(await render(stored!, 'markdown')).toContain('stored while the probe went on');
+});

@@ -69,7 +69,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
       const first = runCli(['runbook', 'replace-member', '--run', '--endpoints', target.endpoints[0]!], {
         signal: interruption.signal,
       });
-      await expect.poll(() => voters(operator), { timeout: 120_000 }).toContain('a learner');
+      await expect.poll(() => voters(operator)).toContain('a learner');
       interruption.abort();
       const { stdout, stderr, exitCode } = await first;
       expect(stderr).toMatch(

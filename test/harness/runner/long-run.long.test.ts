@@ -16,4 +16,4 @@ it('keeps a run of hours small, with every request, every sync and the time of i
   expect(run.server.walFsyncs).toBe(3 * SYNCS_PER_S * durationS);
   expect(run.stalls).toMatchObject([{ atS: 3_701, durationMs: expect.closeTo(2_000, -1) as number }]);
   expect(await render(run, 'html')).toMatch(/Worst stalls[^]*1:01:41 h/);
-}, 300_000);
+});

@@ -158,36 +158,32 @@ describeWithNewEtcd('compared with a real etcd', () => {
     compareMetrics(ours!, theirs!);
   });
 
-  it(
-    'has those of three members too, one of which was sent a snapshot, and of timed calls',
-    { timeout: 120_000 },
-    async () => {
-      const told = async (program: Program): Promise<Map<string, Family>> => {
-        const prefix = program === 'etcd' ? '--' : '--experimental-';
-        const flags = ['--metrics=extensive', '--snapshot-count=100', `${prefix}snapshot-catchup-entries=5`];
-        const three = new Workbench();
-        try {
-          const all = await three.cluster(3, { program, flags });
-          const first = await leaderOf(all);
-          // The leader must stay, because the others need it for the writes that cause a snapshot.
-          const [second, behind] = all.filter((member) => member !== first);
-          await behind!.process.kill();
-          const puts = Array.from({ length: 500 }, () => post(first, 'kv/put', { key: 'YQ==' }));
-          await Promise.all(puts);
-          behind!.process.start();
-          const exposed = async (member: BenchMember): Promise<string> => (await ask(member, 'GET', '/metrics')).body;
-          await until('the third member has taken a snapshot', async () =>
-            /^etcd_network_snapshot_receive_success\S* 1$/m.test(await exposed(behind!)),
-          );
-          await until('the peers have been pinged', async () =>
-            /^etcd_network_peer_round_trip_time_seconds_count/m.test(await exposed(first)),
-          );
-          return families((await Promise.all([first, second!, behind!].map(exposed))).join('\n'));
-        } finally {
-          await three.close();
-        }
-      };
-      compareMetrics(await told('bundled'), await told('etcd'), ONLY_WHEN_IT_HAPPENS);
-    },
-  );
+  it('has those of three members too, one of which was sent a snapshot, and of timed calls', async () => {
+    const told = async (program: Program): Promise<Map<string, Family>> => {
+      const prefix = program === 'etcd' ? '--' : '--experimental-';
+      const flags = ['--metrics=extensive', '--snapshot-count=100', `${prefix}snapshot-catchup-entries=5`];
+      const three = new Workbench();
+      try {
+        const all = await three.cluster(3, { program, flags });
+        const first = await leaderOf(all);
+        // The leader must stay, because the others need it for the writes that cause a snapshot.
+        const [second, behind] = all.filter((member) => member !== first);
+        await behind!.process.kill();
+        const puts = Array.from({ length: 500 }, () => post(first, 'kv/put', { key: 'YQ==' }));
+        await Promise.all(puts);
+        behind!.process.start();
+        const exposed = async (member: BenchMember): Promise<string> => (await ask(member, 'GET', '/metrics')).body;
+        await until('the third member has taken a snapshot', async () =>
+          /^etcd_network_snapshot_receive_success\S* 1$/m.test(await exposed(behind!)),
+        );
+        await until('the peers have been pinged', async () =>
+          /^etcd_network_peer_round_trip_time_seconds_count/m.test(await exposed(first)),
+        );
+        return families((await Promise.all([first, second!, behind!].map(exposed))).join('\n'));
+      } finally {
+        await three.close();
+      }
+    };
+    compareMetrics(await told('bundled'), await told('etcd'), ONLY_WHEN_IT_HAPPENS);
+  });
 });

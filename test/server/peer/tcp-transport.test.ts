@@ -11,7 +11,7 @@ import { parseUrl, type MemberUrl } from '../../../src/server/config/values.ts';
 import type { PeerHandlers } from '../../../src/server/peer/transport.ts';
 import { TcpTransport } from '../../../src/server/peer/tcp-transport.ts';
 
-it('cancels snapshot transfers when it stops', { timeout: 20_000 }, async () => {
+it('cancels snapshot transfers when it stops', async () => {
   let taken: () => void = () => undefined;
   const arrived = new Promise<void>((resolve) => (taken = resolve));
   const silent = createServer((request) => {

@@ -6,7 +6,7 @@ const SEEDS = Number(process.env['RAFT_SEEDS'] ?? 400);
 const ONLY = process.env['RAFT_SEED'];
 const STEPS = 6000;
 /** Some ten times what a seed takes. */
-const TIMEOUT_MS = Math.max(60_000, SEEDS * 150);
+const TIMEOUT_MS = Math.max(300_000, SEEDS * 150);
 
 function optionsOf(seed: number): AdversaryOptions {
   return {

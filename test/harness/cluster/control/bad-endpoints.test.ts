@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { Server as GrpcServer, ServerCredentials } from '@grpc/grpc-js';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connectControl, EndpointError, type ControlOptions } from '../../../../src/harness/cluster/control/index.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
 import { freePort, startRealEtcd } from '../../../support/real-etcd.ts';
@@ -76,7 +76,7 @@ describe('an unusable endpoint', () => {
     await listening(server, async (endpoint) => {
       const error = await failure({ endpoints: [`https://${endpoint}`], tls: {}, dialTimeoutMs: SHORT_DIAL_MS });
       expect(error.message).toContain(`does not answer a TLS handshake within ${SHORT_DIAL_MS} ms`);
-      await vi.waitFor(() => expect(open.size).toBe(0), { timeout: 10_000 });
+      await expect.poll(() => open.size).toBe(0);
     });
   });
 

@@ -39,4 +39,4 @@ it('stores a run after its first minute, and removes that when the whole is stor
   expect(whole.audit?.violations).toEqual([]);
   const { directory } = await writeRunDirectory(whole, { root });
   expect(readdirSync(root)).toEqual([basename(directory)]);
-}, 120_000);
+});

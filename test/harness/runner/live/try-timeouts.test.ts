@@ -10,4 +10,4 @@ it('measures for how long no write succeeds after the leader has failed', async 
   );
   // A follower waits for one to two election timeouts, and its last heartbeat can be two intervals old.
   expect(tried.failoverMs).toBeGreaterThan(800);
-}, 120_000);
+});

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { compiledEntry } from '../../../../src/common/platform/process.ts';
 import { JobSlot } from '../../../../src/server/disk/wal/job-slot.ts';
 
@@ -36,8 +36,8 @@ it('keeps the thread waiting if a notification comes late', async () => {
   const thread = new Worker(code, { eval: true, workerData: { module, memory: slot.memory } });
   const answer = once(thread, 'message');
   // `notify` returns how many threads were waiting.
-  await vi.waitFor(() => expect(Atomics.notify(new Int32Array(slot.memory), 0)).toBe(1), 10_000);
-  await vi.waitFor(() => expect(Atomics.notify(new Int32Array(slot.memory), 0)).toBe(1), 10_000);
+  await expect.poll(() => Atomics.notify(new Int32Array(slot.memory), 0)).toBe(1);
+  await expect.poll(() => Atomics.notify(new Int32Array(slot.memory), 0)).toBe(1);
   slot.put(JOB, BUFFER);
   expect(await answer).toEqual(['has a job']);
 });

@@ -1,7 +1,7 @@
 import { mkdtempSync, renameSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DiskError } from '../../../../src/common/base/disk.ts';
 import { nodeDisk } from '../../../../src/common/platform/node-disk.ts';
 import { findDiskModel } from '../../../../src/common/disk-models/index.ts';
@@ -49,8 +49,7 @@ const save = (wal: WriteAheadLog, request: Partial<SaveRequest>): Promise<SaveIn
   new Promise((resolve) => wal.save({ entries: [], mustSync: true, ...request }, resolve));
 const close = (wal: WriteAheadLog): Promise<void> => new Promise((resolve) => wal.close(resolve));
 /** The next segment is prepared behind the first answer. It is ready when it has its full size. */
-const prepared = (): Promise<void> =>
-  vi.waitFor(() => expect(statSync(join(directory, 'next.tmp')).size).toBe(SEGMENT_BYTES), 10_000);
+const prepared = (): Promise<void> => expect.poll(() => statSync(join(directory, 'next.tmp')).size).toBe(SEGMENT_BYTES);
 
 describe('the log on its own thread', () => {
   it('answers in order, over several segments, and leaves a whole log', async () => {
