@@ -124,7 +124,7 @@ export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, fla
     };
   }
   return {
-    text: `${stays} It was there before. If you no longer need it, use kubectl delete pv. To free it for the next claim:`,
+    text: `${stays} It was there before. To free it for the next claim:`,
     command: patch({ claimRef: null }),
   };
 }

@@ -14,5 +14,6 @@ export {
   type LiveEtcd,
   type Writer,
 } from './activity.ts';
+export { stolenSeconds } from './processes.ts';
 export { hostTree, type RecordedTree, type Tree } from './tree.ts';
 export { recordFacts, volumeFacts, type VolumeFacts } from './volume.ts';

@@ -4,12 +4,13 @@ import type { Finding, Probe, Reason, Recommendation, Run, Verdict } from '../re
 import { worstFirst } from './disk.ts';
 import { DISK_METRICS } from './member-disks.ts';
 import { ELECTIONS_METRIC, UNSEEN_METRIC } from './members.ts';
+import { NOTHING_MEASURED } from './run-reasons.ts';
 import { judgementOf } from './run.ts';
 
 /** What decided an assessment: the probe, or a reason of one of its runs. */
 export type Decision = { readonly verdict: Verdict; readonly probe: Probe } | (Reason & { readonly run: Run });
 
-const NOT_MEASURED = { metric: 'not-measured', text: 'Nothing was measured.' };
+const NOT_MEASURED = { metric: 'not-measured', text: NOTHING_MEASURED };
 
 /** Doubts that the Yes of a probe does not settle: what was not seen, and what can be too rare for the probe. */
 const BEYOND_PROBE: readonly string[] = [

@@ -10,12 +10,12 @@ export type { Reason } from '../results/run/index.ts';
 export { overloadsSharedDisk, sharedDiskText } from './member-disks.ts';
 export { findBottleneck, saturation } from './bottleneck.ts';
 export { judgeRunOnModel, longestModelledMs } from './disk-models.ts';
-export { budgetVerdict, excessMs } from './syncs.ts';
+export { budgetVerdict, excessMs, isWellWithin } from './syncs.ts';
 export { judgeBackup, type BackupEvidence, type Restored } from './backup.ts';
 export { hostVerdict, judgeFleet } from './fleet.ts';
 export { judgeStalls } from './stalls.ts';
 export { type Rule } from './rule.ts';
-export { type Judgement } from './run-reasons.ts';
+export { type Judgement, NOTHING_MEASURED } from './run-reasons.ts';
 export { isActionable } from './findings/index.ts';
 export {
   decidingEtcdLatency,
@@ -27,7 +27,7 @@ export {
   withPeers,
   type MeasuredProbe,
 } from './probe.ts';
-export { isRemark, obstacleOf } from './probe-warnings.ts';
+export { cpuRemedy, isRemark, obstacleOf } from './probe-warnings.ts';
 export { isTimeout, pasteText, SETTING_FORMATS, type SettingFormat } from './settings-text.ts';
 export { judgeDisk, mayCarry, speedOf } from './disk-fit.ts';
 export { diskNeed, IDLE_CLUSTER, type DiskLoad } from './disk-need.ts';

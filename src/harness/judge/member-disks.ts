@@ -116,7 +116,8 @@ function doubtOf(
 }
 
 function doubtText(latency: Latency, limitMs: number): string {
-  if (latency.buckets?.some(({ leMs }) => leMs === limitMs)) return 'That is too near the limit to blame the disk.';
+  if (latency.buckets?.some(({ leMs }) => leMs === limitMs))
+    return 'That is too near the limit to blame the disk. To time the disk alone, run: etcdmark probe PATH';
   const over = certainlyOver(latency, limitMs);
   return over === 0 || latency.p99! < limitMs
     ? 'This is interpolated: the true p99 may be on either side of the limit.'

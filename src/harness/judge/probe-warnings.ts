@@ -30,6 +30,8 @@ export interface Observations {
   readonly clockStepUs: number;
   /** The share of the time that the measuring thread waited for a processor. */
   readonly cpuWaitShare: number;
+  /** The share of the time that the hypervisor ran other machines on these CPUs. */
+  readonly stolenShare: number;
   /** The share of the time that the syncs would have to save for a p99 within the budget. */
   readonly excessShare: number;
   /** The files got their size without fallocate. */
@@ -239,6 +241,16 @@ export const WARNING_RULES: readonly WarningRule[] = [
       },
   },
   {
+    // It excuses nothing, because an etcd on this machine would be stopped as well.
+    id: 'steal-time',
+    ...OF_METHOD,
+    limit: 'probeCpuWait',
+    check: ({ stolenShare, excessShare }, share) =>
+      stolenShare > Math.max(share, excessShare) && {
+        text: `The host took ${formatShare(stolenShare)} of this machine’s CPU time (steal time), which also slows syncs.`,
+      },
+  },
+  {
     id: 'cgroup-limit',
     ...OF_VOLUME,
     check: ({ facts }) =>
@@ -339,6 +351,13 @@ export function obstacleOf({ warnings }: Probe): string | undefined {
 /** Why the warnings rule out this verdict, in short; undefined if they do not. */
 export function obstacleTo(verdict: Verdict, warnings: readonly Warning[]): string | undefined {
   return ruleOf(warnings.find(({ code }) => rulesOut(code, verdict))?.code)?.forbids?.because;
+}
+
+/** The next step if a lack of CPU time can explain the slow syncs, so that a faster disk may not help. */
+export function cpuRemedy({ warnings }: Pick<Probe, 'warnings'>): string | undefined {
+  const has = (wanted: string): boolean => warnings.some(({ code }) => code === wanted);
+  if (has('cpu-wait')) return 'Stop other work on this machine, then probe again.';
+  return has('steal-time') ? 'Before you replace the disk, probe it from a machine with dedicated CPUs.' : undefined;
 }
 
 export function isRemark({ code }: Warning): boolean {

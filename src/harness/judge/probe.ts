@@ -14,7 +14,7 @@ import { worstFirst } from './disk.ts';
 import { causeOf, longestProbedMs, type Measured, probeChecks, thresholdsFor } from './probe-checks.ts';
 import { type Observations, obstacleTo, probeWarnings, rulesOut, verdictAfter } from './probe-warnings.ts';
 import { isResource } from './resources.ts';
-import { bandOf, budgetVerdict, type Syncs, WELL_WITHIN_SHARE } from './syncs.ts';
+import { bandOf, budgetVerdict, isWellWithin, type Syncs } from './syncs.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 import { peerTimeouts } from './timeouts.ts';
 import { DURABILITY, safetyCheck, sizeWarnings } from './volume.ts';
@@ -139,7 +139,7 @@ function isWellBelow({
   budgetMs = 0,
 }: Pick<Probe, 'load' | 'walFsyncMs' | 'confidence' | 'budgetMs'>): boolean {
   if (load === undefined || confidence > WELL_BELOW.confidence || walFsyncMs.count < WELL_BELOW.syncs) return false;
-  return (walFsyncMs.p99 ?? Infinity) < WELL_WITHIN_SHARE * budgetMs;
+  return isWellWithin(walFsyncMs.p99 ?? Infinity, budgetMs);
 }
 
 /** The probe with the round trips to its peers, and the timeouts that follow from both. */

@@ -218,7 +218,7 @@ function volumeReason(full: string): Reason {
   return { metric: 'total.errors', verdict: 'inconclusive', text };
 }
 
-const NOTHING_MEASURED = 'Nothing was measured.';
+export const NOTHING_MEASURED = 'Nothing was measured.';
 
 export function headline(verdict: Verdict, reasons: readonly Reason[], run: MeasuredRun): string {
   const decisive = reasons.find((reason) => reason.verdict === verdict);

@@ -51,6 +51,11 @@ export function syncVerdict(latency: Syncs, limitMs: number, confidence?: number
 
 /** Assumed: with a p99 of two thirds of its limit, etcd's may be half as high again. */
 export const WELL_WITHIN_SHARE = 2 / 3;
+
+export function isWellWithin(valueMs: number, limitMs: number): boolean {
+  return valueMs < WELL_WITHIN_SHARE * limitMs;
+}
+
 /** Assumed: two probes of one disk differ by this much, so a p99 that is less over its limit can pass next time. */
 const CLEARLY_OVER_SHARE = 1.2;
 /** How sure a probe must be to end before its five minutes. A wrong No in one of ten probes would already be a flip. */

@@ -10,6 +10,7 @@ import type { ProbeSetup } from './setup.ts';
 export interface Outcome {
   readonly result: RecipeResult;
   readonly cpuWaitShare: number;
+  readonly stolenShare: number;
   readonly excessShare: number;
   readonly longestSync?: Probe['longestSync'];
   readonly unfinishedStep?: string;

@@ -6,7 +6,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
-import { countersBetween, diskCounters, hostTree, otherWriters, processWrites } from '../host/index.ts';
+import { countersBetween, diskCounters, hostTree, otherWriters, processWrites, stolenSeconds } from '../host/index.ts';
 import type { DiskCounters, Tree } from '../host/index.ts';
 import { excessMs, judgeProbe, type MeasuredProbe, thresholdsFor } from '../judge/index.ts';
 import type { Probe } from '../results/run/index.ts';
@@ -107,20 +107,26 @@ async function measureProbe(given: ProbeOptions, environment: ProbeEnvironment):
 /** Only the step that goes on. A load tells how long it waited for a CPU when it ends. */
 function unfinished(main: Measurement, phase: string): Outcome {
   const probe = { walFsyncMs: main.syncMs, writeMs: main.writeMs };
-  return { result: { main, syncs: main.samples, probe }, cpuWaitShare: 0, excessShare: 0, unfinishedStep: phase };
+  return {
+    result: { main, syncs: main.samples, probe },
+    cpuWaitShare: 0,
+    stolenShare: 0,
+    excessShare: 0,
+    unfinishedStep: phase,
+  };
 }
 
 /** Runs the steps of the recipe, and reports their progress. */
 async function runRecipe(
-  { recipe, options, mayGoOn, budget, notices }: ProbeSetup,
+  { path, recipe, options, mayGoOn, budget, notices }: ProbeSetup,
   scratch: Scratch,
   runner: WorkerRunner,
-  { clock, random, signal, onProgress }: ProbeEnvironment,
+  { clock, random, signal, onProgress, tree = hostTree() }: ProbeEnvironment,
   onOutcome: ((soFar: Outcome) => void) | undefined,
 ): Promise<Outcome> {
   const report = (progress: Omit<ProbeProgress, 'path'>): void => onProgress?.({ path: options.path, ...progress });
   let leftS = options.durationS;
-  const measured = { cpuWaitMs: 0, durationS: 0 };
+  const measured = { cpuWaitMs: 0, stolenMs: 0, durationS: 0 };
   let longestSync: Probe['longestSync'];
   let isProlonged = false;
   const measureContext = { runner, clock, signal, onSecond: () => {} };
@@ -133,13 +139,14 @@ async function runRecipe(
     };
     report({ phase, elapsedS: 0, leftS, samples, p99Ms: undefined });
     const waitedBeforeMs = runner.cpuWaitMs() ?? 0;
+    const stolenBeforeS = stolenSeconds(tree);
     const onPartial = onOutcome && ((soFar: Measurement): void => onOutcome(unfinished(soFar, phase)));
     const goesOn = (soFar: Measurement): boolean => {
       if (!measureOptions.goesOn?.(soFar)) return false;
       leftS += measureOptions.maxDurationS;
       const notice = isProlonged
         ? undefined
-        : `${options.path} is near a limit, so the probe goes on, for five minutes at most.`;
+        : `${path} is near a limit, so the probe goes on, for five minutes at most.`;
       report({
         phase,
         elapsedS: soFar.durationS,
@@ -154,6 +161,7 @@ async function runRecipe(
     const measurement = await measure(prolonged, { ...measureContext, onSecond, onPartial });
     // Loads beside the measured one report their wait only when they end, which is later.
     measured.cpuWaitMs += (runner.cpuWaitMs() ?? 0) - waitedBeforeMs;
+    measured.stolenMs += (stolenSeconds(tree) - stolenBeforeS) * 1000;
     measured.durationS += measurement.durationS;
     for (const { durationMs } of measurement.stalls.longest) {
       if (durationMs > (longestSync?.durationMs ?? 0)) longestSync = { durationMs, step: name };
@@ -185,6 +193,7 @@ async function runRecipe(
     result: isProlonged ? { ...result, probe: { ...result.probe, isProlonged } } : result,
     longestSync,
     cpuWaitShare: shareOf(measured.cpuWaitMs),
+    stolenShare: shareOf(measured.stolenMs),
     excessShare: shareOf(excessMs(syncMs, budget.p99Ms) + (commits > 0 ? excessMs(besideMs, commitLimitMs) : 0)),
   };
 }

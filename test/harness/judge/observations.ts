@@ -20,6 +20,7 @@ export function observed(name: string, changes: Partial<Observations> = {}): Obs
     medianUs: 900,
     clockStepUs: 0.05,
     cpuWaitShare: 0,
+    stolenShare: 0,
     excessShare: 0,
     truncated: false,
     platform: 'linux',

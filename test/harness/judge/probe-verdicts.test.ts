@@ -66,6 +66,8 @@ it.each<[string, Partial<Observations>, Partial<Observations>]>([
   ['coarse-clock', { clockStepUs: 90 }, { clockStepUs: 91 }],
   ['cpu-wait', { cpuWaitShare: 0.05 }, { cpuWaitShare: 0.051 }],
   ['cpu-wait', { cpuWaitShare: 0.2, excessShare: 0.2 }, { cpuWaitShare: 0.21, excessShare: 0.2 }],
+  ['steal-time', { stolenShare: 0.05 }, { stolenShare: 0.051 }],
+  ['steal-time', { stolenShare: 0.2, excessShare: 0.2 }, { stolenShare: 0.21, excessShare: 0.2 }],
   ['some-cpu-wait', { cpuWaitShare: 0.05, excessShare: 0.2 }, { cpuWaitShare: 0.2, excessShare: 0.2 }],
   ['busy-device', { before: { busyShare: 0.1, writesPerS: 50 } }, { before: { busyShare: 0.11, writesPerS: 0 } }],
   ['busy-device', { before: undefined }, { before: { busyShare: 0, writesPerS: 51 } }],

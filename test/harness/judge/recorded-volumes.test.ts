@@ -23,6 +23,7 @@ const observations: MeasuredProbe['observations'] = {
   medianUs: 1000,
   clockStepUs: 0.1,
   cpuWaitShare: 0,
+  stolenShare: 0,
   excessShare: 0,
   truncated: false,
   platform: 'linux',

@@ -9,6 +9,7 @@ import { runProbe, type ProbeEnvironment, type ProbeOptions } from '../../../src
 import type { WorkerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { probeHeadline, probeVerdictLine } from '../../../src/harness/report/describe/probe-answer.ts';
+import { probeSummary } from '../../../src/harness/report/describe/probe-summary.ts';
 import { faultOf, type Probe } from '../../../src/harness/results/run/index.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';
@@ -106,6 +107,24 @@ describe('the default probe', () => {
       return slow.start(spec, onBatch);
     };
     expect((await probe({ ...slow, start, cpuWaitMs: () => waitedMs })).verdict).toBe(verdict);
+  });
+
+  it.each([
+    [10, 'Use a faster disk'],
+    [3000, 'Before you replace the disk, probe it from a machine with dedicated CPUs.'],
+  ])('fails slow syncs while the host steals %d ticks, and advises: %s', async (ticks, advice) => {
+    let stolen = 0;
+    const text = (file: string) =>
+      file === '/proc/stat' ? `cpu0 1 1 1 1 1 1 1 ${(stolen += ticks)} 0 0\n` : undefined;
+    const result = await probe(
+      disk(() => 14),
+      {},
+      { tree: { ...recordedTree({ files: {}, links: {} }), text } },
+    );
+    const { verdict, notes, next } = probeSummary(result);
+    expect(verdict).toBe('fail');
+    expect(next[0]).toContain(advice);
+    expect(notes.some((note) => note.text.includes('(steal time)'))).toBe(ticks > 10);
   });
 
   it('ends with the error of the commits, and leaves no files', async () => {

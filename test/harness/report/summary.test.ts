@@ -45,6 +45,14 @@ it.each([
   const text = await summaryOf(assessmentOf([{ ...buildRun({ durationS: 2 }), disk }]));
   expect(text).toContain(`is inconclusive: ${why}`);
   expect(text.match(/probe (for )?longer/gi)).toHaveLength(1);
+  const page = await render(assessmentOf([{ ...buildRun({ durationS: 2 }), disk }]), 'markdown');
+  expect(page.match(/probe (for )?longer/gi)).toHaveLength(1);
+});
+
+it('says what to do if a busy CPU left the probe without an answer', async () => {
+  const warnings = [{ code: 'cpu-wait', text: 'The probe waited for a CPU.', rulesOutVerdict: true }];
+  const text = await summaryOf(buildProbe({ medianMs: 30, changes: { verdict: 'inconclusive', warnings } }));
+  expect(text).toMatch(/the CPU was busy[^]*Stop other work on this machine, then probe again/);
 });
 
 it.each([1, 40])('fits an assessment with syncs of %i ms, with its settings', async (fsyncMedianMs) => {

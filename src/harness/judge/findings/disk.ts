@@ -15,7 +15,7 @@ import { aloneFlags, DISK_METRICS, diskFault, memberDisks, sharedDiskText } from
 import { unplannedElections } from '../members.ts';
 import { judgeStalls } from '../stalls.ts';
 import { timeouts } from '../timeouts.ts';
-import { isRemark } from '../probe-warnings.ts';
+import { cpuRemedy, isRemark } from '../probe-warnings.ts';
 import { bandOf } from '../syncs.ts';
 import { DURABILITY, unsafeVolume } from '../volume.ts';
 import type { FindingRule, Found } from './finding-rule.ts';
@@ -212,9 +212,7 @@ function inBand(context: Case, band: string): Found | undefined {
     const next = 'Measure it alone: etcdmark probe PATH (PATH is the data directory of a member)';
     return { ...open, title: 'The disk may be too slow', next };
   }
-  const next = probe.warnings.some(({ code }) => code === 'cpu-wait')
-    ? `Stop other work on this machine, then run: etcdmark probe ${probe.path}`
-    : `Probe longer: etcdmark probe ${probe.path} --duration 2m`;
+  const next = cpuRemedy(probe) ?? `Probe longer: etcdmark probe ${probe.path} --duration 2m`;
   return { ...open, title: 'The disk probe is inconclusive', next };
 }
 

@@ -9,6 +9,7 @@ import {
   sharedDiskText,
 } from '../../judge/index.ts';
 import {
+  type Finding,
   formatCount,
   formatMs,
   formatRate,
@@ -43,11 +44,9 @@ export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [
     ...assessmentSummary(runs, recommendations),
     partial: runs.some((run) => run.partial),
   };
-  const actions = actionsFor(first, findings, recommendations);
+  const actions = actionsFor(first, notYetSaid(findings, head.verdict === 'inconclusive', probe), recommendations);
   if (summary) {
     const titles = actions.map(({ title = '' }): Item => ({ mark: 'warning', text: title }));
-    // The answer has the next step of an inconclusive probe already.
-    const isSaid = head.verdict === 'inconclusive' && probe?.verdict === 'inconclusive';
     return answer({
       ...head,
       notes: [
@@ -57,9 +56,7 @@ export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [
       ],
       next: [
         ...head.next,
-        ...(head.verdict === 'pass' || isSaid
-          ? []
-          : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
+        ...(head.verdict === 'pass' ? [] : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
       ],
     });
   }
@@ -105,6 +102,18 @@ export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [
     settingsSection(recommendations),
     runAgain(first.command, first.environment),
   ];
+}
+
+/** The answer has the warnings and the next step of an inconclusive probe, and says how to catch rarer stalls. */
+function notYetSaid(findings: readonly Finding[], isInconclusive: boolean, probe: Probe | undefined): Finding[] {
+  const isUndecided = isInconclusive && probe?.verdict === 'inconclusive';
+  const said = probe?.warnings.filter(({ rulesOutVerdict }) => rulesOutVerdict).map(({ code }) => `disk-${code}`) ?? [];
+  return findings
+    .filter(
+      ({ code, severity }) =>
+        !isUndecided || !(said.includes(code) || (code.startsWith('disk-') && severity === 'unknown')),
+    )
+    .map((one) => (one.code === 'disk-hiccups' ? { ...one, text: '' } : one));
 }
 
 /** Why the probe and the members have different figures for one disk. */

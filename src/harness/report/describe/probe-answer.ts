@@ -1,5 +1,12 @@
 /** The verdict of a disk probe and its reasons, in words. */
-import { decidingEtcdLatency, DEFAULT_THRESHOLDS, isRemark, likelyVerdict, obstacleOf } from '../../judge/index.ts';
+import {
+  cpuRemedy,
+  decidingEtcdLatency,
+  DEFAULT_THRESHOLDS,
+  isRemark,
+  likelyVerdict,
+  obstacleOf,
+} from '../../judge/index.ts';
 import { judgedLatency, judgedName, likelihoodText, liveEtcdTexts, recipeView } from '../../probe/index.ts';
 import {
   countOf,
@@ -139,13 +146,15 @@ function p99Answer(probe: Probe): string {
   return `${answer}. ${isSlow ? slowest : most}, but there are too few samples to be sure.`;
 }
 
+export const NO_RESERVE =
+  'It has no reserve for this load: use a faster disk, or describe your own cluster with --nodes.';
+
 /** What turns an inconclusive verdict into pass or fail. */
 function howToDecide(probe: Probe): string | undefined {
   const { verdict, secondsToDecide } = probe;
   if (verdict !== 'inconclusive') return undefined;
   if (probe.decidedBy !== undefined && obstacleOf(probe) === undefined) {
-    if (isAtLimit(probe))
-      return 'It has no reserve for this load: use a faster disk, or probe under your own load with --profile.';
+    if (isAtLimit(probe)) return cpuRemedy(probe) ?? NO_RESERVE;
     return `To decide, probe for longer: --duration ${Math.max(60, 3 * Math.round(probe.durationS ?? 0))}s`;
   }
   const likely = likelihoodText(probe);

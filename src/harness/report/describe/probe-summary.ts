@@ -1,7 +1,6 @@
 /** A probe at a glance: the answer, one row for each check, and the next step. */
-import { DEFAULT_THRESHOLDS, isRemark, latePercent, obstacleOf } from '../../judge/index.ts';
+import { cpuRemedy, DEFAULT_THRESHOLDS, isRemark, isWellWithin, latePercent, obstacleOf } from '../../judge/index.ts';
 import { RESOURCES } from '../../judge/resources.ts';
-import { WELL_WITHIN_SHARE } from '../../judge/syncs.ts';
 import { judgedLatency, judgedName, liveEtcdTexts, recipeView } from '../../probe/index.ts';
 import {
   besideLimit,
@@ -14,7 +13,7 @@ import {
 } from '../../results/run/index.ts';
 import { type AnswerBlock, type CheckRow, type Item, MARKS, worstMarksFirst } from '../blocks.ts';
 import { joined } from './parts.ts';
-import { budgetOf, hasHiccup, isAtLimit, neighbourText, p99Verdict } from './probe-answer.ts';
+import { budgetOf, hasHiccup, isAtLimit, neighbourText, NO_RESERVE, p99Verdict } from './probe-answer.ts';
 
 /** For each check: the name of its row, what is wrong if it fails, and what helps. */
 const CHECKS: Readonly<Record<string, readonly [name: string, fault: string, remedy?: string]>> = {
@@ -66,7 +65,7 @@ function doubtOf(probe: Probe): string {
       ? { measured: judgedLatency(probe).p99 ?? undefined, needed: budgetOf(probe) }
       : (checks.find(({ id }) => id === decidedBy) ?? {});
   if (measured === undefined) return 'not everything was measured';
-  const isFar = measured < WELL_WITHIN_SHARE * needed && !RESOURCES.some(({ id }) => id === decidedBy);
+  const isFar = isWellWithin(measured, needed) && !RESOURCES.some(({ id }) => id === decidedBy);
   return isFar && !isAtLimit(probe) ? 'the test was too short' : 'it is too close to a limit';
 }
 
@@ -139,7 +138,10 @@ const NOTED = ['stall', 'not-linux', 'small-volume', 'missing-path', 'cgroup-lim
 export function probeNotes(probe: Probe): Item[] {
   const { warnings, checks = [], cause, cluster: { peerRttMs = 0, leastWriteMs } = {} } = probe;
   const isNoted = ({ code, rulesOutVerdict, isUnsafe }: Probe['warnings'][number]): boolean =>
-    NOTED.includes(code) || code.startsWith('fio-') || (rulesOutVerdict ?? isUnsafe ?? false);
+    NOTED.includes(code) ||
+    (code === 'steal-time' && probe.verdict !== 'pass') ||
+    code.startsWith('fio-') ||
+    (rulesOutVerdict ?? isUnsafe ?? false);
   const worded = checks.filter(
     ({ id, verdict, needed }) => verdict !== 'pass' && needed === undefined && !['wal-fsync', 'safety'].includes(id),
   );
@@ -191,8 +193,10 @@ export function probeNext(probe: Probe, durationFlag = '--duration'): string | u
       ? `To catch rarer stalls: ${durationFlag} ${THOROUGH_S / 60}m`
       : undefined;
   // The warning has the fix.
-  if (verdict === 'fail') return decidedBy === 'safety' ? undefined : (CHECKS[decidedBy]?.[2] ?? USUAL_REMEDY);
-  if (obstacleOf(probe) !== undefined) return undefined;
+  if (verdict === 'fail')
+    return decidedBy === 'safety' ? undefined : (CHECKS[decidedBy]?.[2] ?? cpuRemedy(probe) ?? USUAL_REMEDY);
+  const obstacle = probe.warnings.find(({ rulesOutVerdict }) => rulesOutVerdict);
+  if (obstacle) return cpuRemedy({ warnings: [obstacle] });
   if (plan && traits === undefined) {
     return liveEtcd
       ? 'Stop etcd first, or add --live-etcd-at-risk.'
@@ -200,7 +204,6 @@ export function probeNext(probe: Probe, durationFlag = '--duration'): string | u
   }
   if (RESOURCES.some(({ id }) => id === decidedBy)) return CHECKS[decidedBy]![2];
   if (recipe === 'fio') return 'To decide, run etcdmark probe on that disk.';
-  if (isAtLimit(probe) || secondsToDecide === null)
-    return 'It has no reserve for this load: use a faster disk, or describe a smaller cluster with --nodes.';
+  if (isAtLimit(probe) || secondsToDecide === null) return cpuRemedy(probe) ?? NO_RESERVE;
   return `To decide, probe for longer: ${durationFlag} ${Math.ceil(Math.min(THOROUGH_S, Math.max(60, secondsToDecide ?? 3 * durationS)))}s`;
 }

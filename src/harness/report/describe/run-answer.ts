@@ -1,5 +1,5 @@
 /** The verdict of a run in words. */
-import { judgementOf, loadReasons, loadVerdict } from '../../judge/index.ts';
+import { judgementOf, loadReasons, NOTHING_MEASURED, loadVerdict } from '../../judge/index.ts';
 import { clusterText, formatBytes, formatMs, isMeasured, type Run } from '../../results/run/index.ts';
 import { MARKS } from '../blocks.ts';
 import { joined } from './parts.ts';
@@ -40,7 +40,7 @@ function linksText({ rttMs, leaderWriteMs, followerWriteMs }: NonNullable<Run['t
 /** How the target handled one load, as a line of progress. The disk probe, which all loads share, is left out. */
 export function loadLine(run: Run): string {
   const verdict = loadVerdict(run);
-  const text = verdict === 'pass' ? responseText(run) : (loadReasons(run)[0]?.text ?? 'Nothing was measured.');
+  const text = verdict === 'pass' ? responseText(run) : (loadReasons(run)[0]?.text ?? NOTHING_MEASURED);
   return `${MARKS[verdict].sign} ${run.profile.name}: ${text}`;
 }
 
