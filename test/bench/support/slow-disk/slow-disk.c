@@ -21,7 +21,7 @@ static int root;
 static double sync_ms, stall_ms, stall_every_s, mib_per_s, wake_ms, idle_ms, slow_share, slow_ms, iops, burst_s;
 static double hiccups_per_min, hiccup_ms, hiccup_from_ms, hiccup_to_ms;
 static unsigned short hiccup_random[3];
-static double unsynced_operations, operation_bytes, operation_end;
+static double unsynced_operations, unsynced_since_ms, operation_bytes, operation_end;
 static double started_ms, free_at_ms, last_sync_ms, unsynced_bytes[MAX_FILES];
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -50,7 +50,9 @@ static int on_sync(const char *path, int data_only, struct fuse_file_info *file)
   double bytes_ms = mib_per_s > 0 ? unsynced_bytes[file->fh % MAX_FILES] / (mib_per_s * 1048.576) : 0;
   double operations_ms = iops > 0 ? unsynced_operations * 1e3 / iops : 0;
   if (mib_per_s > 0 || iops > 0) { /* one queue for all files; up to BURST_S of unused time is saved up */
-    free_at_ms = fmax(done - burst_s * 1e3, free_at_ms) + fmax(bytes_ms, operations_ms);
+    /* The writes have taken time on their way here, which counts. A disk that stood still has done none of them. */
+    double from = done == now && unsynced_operations > 0 ? unsynced_since_ms : done;
+    free_at_ms = fmax(from - burst_s * 1e3, free_at_ms) + fmax(bytes_ms, operations_ms);
     done = fmax(done, free_at_ms);
   }
   unsynced_operations = 0;
@@ -64,6 +66,7 @@ static int on_sync(const char *path, int data_only, struct fuse_file_info *file)
 static int on_write(const char *path, const char *bytes, size_t size, off_t at, struct fuse_file_info *file) {
   pthread_mutex_lock(&lock);
   unsynced_bytes[file->fh % MAX_FILES] += size;
+  if (unsynced_operations == 0) unsynced_since_ms = now_ms();
   if (at != operation_end || operation_bytes + size > MAX_OPERATION_BYTES) unsynced_operations++, operation_bytes = 0;
   operation_bytes += size;
   operation_end = at + size;
