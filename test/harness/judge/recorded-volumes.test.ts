@@ -57,6 +57,10 @@ it('says Yes if one slow spell only widens the interval of a low p99', () => {
   expect(volumes.find(({ name }) => name.endsWith('WAKE_MS=1.3'))?.verdict).toBe('pass');
 });
 
+it('says Yes for three hiccups a minute, with which an aged etcd met its limits', () => {
+  expect(volumes.find(({ name }) => name.endsWith('HICCUPS_PER_MIN=3'))?.verdict).toBe('pass');
+});
+
 it.each([
   ['wake up', 'WAKE_MS'],
   ['writes only', 'MIB_PER_S'],
