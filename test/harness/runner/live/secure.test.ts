@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { loadProfile } from '../../../../src/harness/runner/index.ts';
 import {
   connectControl,
@@ -78,7 +78,7 @@ describeWithPeers(['etcd', 'openssl'], 'runProfile on an etcd with TLS and users
   async function enableUsers(options: ControlOptions): Promise<void> {
     const control = connectControl(options);
     try {
-      await expect.poll(() => leads(control)).toBe(true);
+      await vi.waitUntil(() => leads(control), { timeout: 200_000, interval: 100 });
       await control.userAdd({ name: 'root', password: 'secret' });
       await control.roleAdd({ name: 'root' });
       await control.userGrantRole({ user: 'root', role: 'root' });
