@@ -50,7 +50,7 @@ it.each([
 });
 
 it('says what to do if a busy CPU left the probe without an answer', async () => {
-  const warnings = [{ code: 'cpu-wait', text: 'The probe waited for a CPU.', rulesOutVerdict: true }];
+  const warnings = [{ code: 'cpu-wait', text: 'The probe waited for a CPU.', rulesOutVerdict: true as const }];
   const text = await summaryOf(buildProbe({ medianMs: 30, changes: { verdict: 'inconclusive', warnings } }));
   expect(text).toMatch(/the CPU was busy[^]*Stop other work on this machine, then probe again/);
 });
