@@ -92,10 +92,23 @@ function percentileReason(
     evidence: { text: found, metric, value: valueMs ?? 0, unit: 'ms' },
   };
   if (valueMs === null) return reason;
+  if (verdict === 'pass' && id === 'wal-fsync' && valueMs < limitMs && etcdMayMiss(run, latency, limitMs)) {
+    const text = `${found}. A sync of etcd can take twice as long as one of the bundled server. To judge the disk, run: etcdmark probe PATH`;
+    return { ...reason, verdict: 'inconclusive', text };
+  }
   if (verdict === 'pass')
     return valueMs < limitMs ? reason : { ...reason, text: `${found}. One hiccup alone caused that.` };
   const doubt = doubtOf(run, latency, { verdict, limitMs }, thresholds);
   return doubt ? { ...reason, ...doubt, verdict: 'inconclusive', text: `${found}. ${doubt.text}` } : reason;
+}
+
+/**
+ * Without a probe, a bundled member needs room for one more usual sync. Source: on ext4 with flushes of 3.5 and 4.8 ms, its p99 was
+ * 9.0 and 9.5 ms, and that of etcd 3.6.16 was 16 and 21 ms.
+ */
+function etcdMayMiss({ target, disk }: Loaded, { p99, mean }: Latency, limitMs: number): boolean {
+  if (target?.kind !== 'bundled' || target.diskModel !== undefined || disk !== undefined) return false;
+  return (p99 ?? 0) + (mean ?? 0) >= limitMs;
 }
 
 function doubtOf(

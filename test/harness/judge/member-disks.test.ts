@@ -6,9 +6,10 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { assessmentVerdict, judgeRun, overloadsSharedDisk, pasteText } from '../../../src/harness/judge/index.ts';
+import { DISK_METRICS, memberDisks } from '../../../src/harness/judge/member-disks.ts';
 import { runHeadline } from '../../../src/harness/report/describe/run-answer.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { buildProbe } from '../../support/run-builder.ts';
+import { buildProbe, buildRun } from '../../support/run-builder.ts';
 
 const recorded = (name: string): Run =>
   JSON.parse(gunzipSync(readFileSync(new URL(`runs/${name}.json.gz`, import.meta.url))).toString()) as Run;
@@ -94,4 +95,14 @@ it('does not blame a disk model for the commits on the disk below it', () => {
   const judged = (run: Run) => run.reasons!.map(({ metric }) => metric);
   expect(judged(on(slow, {}))).toContain('server.backendCommitMs.p99');
   expect(judged(on(slow, { diskModel: 'gp3' }))).not.toContain('server.backendCommitMs.p99');
+});
+
+it.each([
+  ['bundled', 3, undefined, 'pass'],
+  ['bundled', 5.5, undefined, 'inconclusive'],
+  ['bundled', 5.5, buildProbe(), 'pass'],
+  ['etcd', 5.5, undefined, 'pass'],
+] as const)('judges %s members with even syncs of %d ms (case %#)', (kind, fsyncMedianMs, disk, verdict) => {
+  const run = buildRun({ kind, durationS: 20, fsyncMedianMs, fsyncSigma: 0.05 });
+  expect(memberDisks({ ...run, disk }).find(({ metric }) => metric === DISK_METRICS.wal)?.verdict).toBe(verdict);
 });

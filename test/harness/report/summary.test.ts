@@ -49,6 +49,15 @@ it.each([
   expect(page.match(/probe (for )?longer/gi)).toHaveLength(1);
 });
 
+it('shows a hiccup once, and not as something to do', async () => {
+  const warnings = [{ code: 'hiccups', text: 'A hiccup. Wait.', title: 'A hiccup.', next: 'Wait.' }];
+  const result = assessmentOf([buildRun({ durationS: 2, changes: { disk: buildProbe({ changes: { warnings } }) } })]);
+  for (const text of [await summaryOf(result), await render(result, 'markdown')]) {
+    expect(text.match(/A hiccup/g)).toHaveLength(1);
+    expect(text).not.toContain('Wait.');
+  }
+});
+
 it('says what to do if a busy CPU left the probe without an answer', async () => {
   const warnings = [{ code: 'cpu-wait', text: 'The probe waited for a CPU.', rulesOutVerdict: true as const }];
   const text = await summaryOf(buildProbe({ medianMs: 30, changes: { verdict: 'inconclusive', warnings } }));

@@ -20,6 +20,9 @@ export function assessmentSummary(
   const notes: Item[] = [
     ...(byLoad === undefined ? [] : [{ mark: verdict, text: byLoad.text }]),
     ...(probe ? probeNotes(probe) : []),
+    ...(probe?.warnings ?? []).flatMap(({ code, text, title = text }) =>
+      code === 'hiccups' ? ({ mark: 'warning', text: title } as const) : [],
+    ),
     ...(undecided.length === 0
       ? []
       : [{ text: `This machine could not judge ${countOf(undecided.length, 'load')}, so the probe decides.` }]),

@@ -104,16 +104,16 @@ export function describeAssessment({ runs }: ResultOf<'assessment'>, { links = [
   ];
 }
 
-/** The answer has the warnings and the next step of an inconclusive probe, and says how to catch rarer stalls. */
+/** The answer has the warnings and the next step of an inconclusive probe, and the hiccups of one that passed. */
 function notYetSaid(findings: readonly Finding[], isInconclusive: boolean, probe: Probe | undefined): Finding[] {
   const isUndecided = isInconclusive && probe?.verdict === 'inconclusive';
   const said = probe?.warnings.filter(({ rulesOutVerdict }) => rulesOutVerdict).map(({ code }) => `disk-${code}`) ?? [];
   return findings
+    .filter(({ code }) => code !== 'disk-hiccups')
     .filter(
       ({ code, severity }) =>
         !isUndecided || !(said.includes(code) || (code.startsWith('disk-') && severity === 'unknown')),
-    )
-    .map((one) => (one.code === 'disk-hiccups' ? { ...one, text: '' } : one));
+    );
 }
 
 /** Why the probe and the members have different figures for one disk. */
