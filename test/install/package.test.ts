@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ResultOf } from '../../src/harness/report/index.ts';
 import { startSshHosts, type SshHosts } from '../support/ssh-hosts.ts';
-import { expectAssessment, ROOT, SHORT_ASSESSMENT } from './support.ts';
+import { expectAssessment, ROOT, SHORT_ASSESSMENT, VERDICT_EXIT_CODES } from './support.ts';
 
 const NOBODY = 65534;
 const isRoot = process.getuid?.() === 0;
@@ -57,6 +57,16 @@ describe.each([
 
   it('assesses a disk', async () => {
     expectAssessment(await etcdmark(...SHORT_ASSESSMENT));
+  });
+
+  it.each([
+    ['probe . --duration=1s', 'WAL fsync p99'],
+    ['gate --baseline=bundled --candidate=bundled --profile=gate/one-writer --time-budget=1s', /: \d+ pairs? in/],
+    ['plan --nodes=400 --disk=gp3 --format=html', '<svg'],
+  ])('runs %s', async (line, expected) => {
+    const { exitCode, stdout, stderr } = await etcdmark(...line.split(' '));
+    expect(VERDICT_EXIT_CODES, stderr).toContain(exitCode);
+    expect(stdout).toMatch(expected);
   });
 
   it('probes a host over ssh, and leaves nothing there', async () => {
