@@ -32,7 +32,7 @@ function decode(file: Uint8Array): Profile {
   try {
     return Profile.decode(gunzipSync(file, { maxOutputLength: MOST_BYTES }));
   } catch {
-    throw new OperationError('/debug/pprof did not answer with a profile');
+    throw new OperationError('/debug/pprof did not answer with a profile: name the member itself, not a proxy');
   }
 }
 

@@ -32,7 +32,8 @@ const BLOCKING = /^(time\.Sleep$|syscall\.)/;
 async function get(path: string, { url, tls, signal }: Profiled): Promise<Uint8Array> {
   const { status, body } = await httpGetBytes(`${url}/debug/pprof/${path}`, TIMEOUT_MS, tls, { signal });
   if (status === 404) throw new OperationError(`${new URL(url).host} has no profiler: start it with --enable-pprof`);
-  if (status !== 200) throw new OperationError(`${url}/debug/pprof/${path} answered ${status}`);
+  if (status !== 200)
+    throw new OperationError(`${url}/debug/pprof/${path} answered ${status}: try again while nobody else profiles it`);
   return body;
 }
 

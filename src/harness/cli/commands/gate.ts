@@ -41,7 +41,8 @@ export const gateCommand = defineCommand({
       if (args.history !== undefined) await addToGateHistory(args.history, document);
     };
     if (args.selfTest !== undefined) {
-      if (args.bisect) throw new UsageError('--self-test says nothing about a commit: remove it, or --bisect');
+      if (args.bisect)
+        throw new UsageError('--self-test says nothing about a commit: remove either --self-test or --bisect');
       const result = await selfTest(args.selfTest, args, context, record);
       await print(result, args, context);
       if (args.report !== undefined) await context.save('--report', args.report, await render(result, 'html'));

@@ -74,6 +74,6 @@ function missedCheck(before: Checks, after: Checks): Reason[] {
   const isMoreOften = failedAfter > SAME_CAUSE_FACTOR * failedBefore || missed(after) - missed(before) > MAJORITY;
   const isNew = before.every((check) => check === undefined);
   return [
-    isMoreOften || isNew ? { verdict: 'inconclusive', text } : { verdict: 'pass', text: `No regression: ${text}` },
+    isMoreOften || isNew ? { verdict: 'inconclusive', text } : { verdict: 'pass', text: `As in the baseline: ${text}` },
   ];
 }

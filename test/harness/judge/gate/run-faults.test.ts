@@ -88,5 +88,5 @@ it.each<[string, string, Change, Change]>([
 it('names the slow member, also if it is no regression', () => {
   const slow: Change = (run) => member(70)(member(1)(run));
   expect(inPairs(same, slow).reasons[0]!.text).toMatch(/of m2: .*candidate 6 of 6, baseline 0 of 6/);
-  expect(inPairs(slow, slow).reasons[0]!.text).toMatch(/^No regression: .*of m2/);
+  expect(inPairs(slow, slow).reasons[0]!.text).toMatch(/^As in the baseline: .*of m2/);
 });
