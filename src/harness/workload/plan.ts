@@ -5,7 +5,7 @@
 import { type Random, seededRandom } from '../../common/base/random.ts';
 import { measuredMs } from './compose.ts';
 import { hashText } from './keyspace.ts';
-import type { Operation, Starts } from './model.ts';
+import { NO_OBJECT, type Operation, type Starts } from './model.ts';
 import { hasRounds, type Source, recordOf } from './models.ts';
 import type { Profile } from './profile.ts';
 import type { Arrivals, Phase } from './schema.ts';
@@ -57,9 +57,9 @@ export function planOperations(profile: Profile, seed: number): OperationPlan {
  */
 export function shardOfPlan(plan: OperationPlan, profile: Profile, shard: number, shards: number): OperationPlan {
   if (shards === 1) return plan;
-  const isMine = ({ source, sequence, object, leftMs }: Operation): boolean =>
-    (leftMs !== undefined || ('object' in profile.sources[source]! && object > 0) ? object : sequence) % shards ===
-    shard;
+  const owned = profile.sources.map((source) => ownedObjects(profile, source));
+  const isMine = ({ source, sequence, object }: Operation): boolean =>
+    (owned[source] === undefined ? sequence : object) % shards === shard;
   return {
     ...plan,
     next: () => {
@@ -68,19 +68,29 @@ export function shardOfPlan(plan: OperationPlan, profile: Profile, shard: number
       }
       return undefined;
     },
-    closed: plan.closed
-      .map((loop) => ({
+    closed: plan.closed.flatMap((loop) => {
+      const senders = Math.min(shards, loop.clients, owned[loop.source] ?? Infinity);
+      if (shard >= senders) return [];
+      return {
         ...loop,
-        clients: Math.floor(loop.clients / shards) + (shard < loop.clients % shards ? 1 : 0),
-        limit: loop.limit === undefined ? undefined : everyNth(loop.limit, shard, shards),
+        clients: Math.ceil((loop.clients - shard) / senders),
+        limit: loop.limit === undefined ? undefined : everyNth(loop.limit, shard, senders),
         next: (atMs: number): Operation => {
           let operation = loop.next(atMs);
           while (!isMine(operation)) operation = loop.next(atMs);
           return operation;
         },
-      }))
-      .filter((loop) => loop.clients > 0),
+      };
+    }),
   };
+}
+
+/** How many objects the generators divide among them. Undefined for a source that only reads. The compactor has one key. */
+function ownedObjects({ objects }: Profile, source: Source): number | undefined {
+  if (source.model === 'compact') return 1;
+  const picker = recordOf(source).picks(source);
+  if (!('object' in source) || picker === NO_OBJECT || source.model === 'get') return undefined;
+  return picker.isAmongCount ? objects[source.object]!.count : Infinity;
 }
 
 function everyNth(stream: ArrivalStream, shard: number, shards: number): ArrivalStream {

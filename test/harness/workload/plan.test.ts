@@ -71,11 +71,37 @@ describe('shardOfPlan', () => {
     const writers = new Map<number, number>();
     shards.forEach((operations, shard) => {
       for (const { source, object } of operations) {
-        if (source > 1 || object === 0) continue;
+        if (source > 1) continue;
         expect(writers.get(object) ?? shard).toBe(shard);
         writers.set(object, shard);
       }
     });
+  });
+
+  function shardsOf(source: object, count: number) {
+    const one = profileOf({ objects: { pod: { ...PODS, count, preload: 0 } }, sources: [{ name: 's', ...source }] });
+    return [0, 1, 2].map((shard) => shardOfPlan(planOperations(one, 1), one, shard, 3));
+  }
+
+  it.each([
+    [{ model: 'update', object: 'pod' }, [30, 0, 0]],
+    [{ model: 'compact' }, [30, 0, 0]],
+    [{ model: 'get', object: 'pod' }, [10, 10, 10]],
+    [{ model: 'count', object: 'pod' }, [10, 10, 10]],
+  ])('divides %o on a single key into %o', (source, operations) => {
+    const shards = shardsOf({ ...source, arrivals: { kind: 'constant', rate: '3/s' } }, 1);
+    expect(shards.map((plan) => all(plan).length)).toEqual(operations);
+  });
+
+  it.each([
+    { count: 2, clients: 5, divided: [3, 2] },
+    { count: 100, clients: 2, divided: [1, 1] },
+  ])('keeps the rate of $clients clients on $count objects', ({ count, clients, divided }) => {
+    const source = { model: 'update', object: 'pod', arrivals: { kind: 'closed', clients, rate: '10/s' } };
+    const loops = shardsOf(source, count).flatMap(({ closed }) => closed);
+    expect(loops.map((loop) => loop.clients)).toEqual(divided);
+    expect(loops.map((loop) => loop.next(0).object)).toEqual([0, 1]);
+    expect([...loops, ...loops].map(({ limit }) => limit!())).toEqual([50, 150, 250, 350]);
   });
 
   it('splits the clients and the rate limit of a closed loop', () => {
