@@ -89,7 +89,6 @@ export function simulatedRun({
     elapsedMs: durationS * 1_000,
     stopReason: undefined,
     ceilingPerS: undefined,
-    connections: 1,
   });
   return judgeRun({ schemaVersion, kind, id, startedAt, command, environment, ...parts, ...(disk && { disk }) });
 }

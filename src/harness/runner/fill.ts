@@ -12,7 +12,7 @@ import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
 import { formatBytes } from '../results/run/index.ts';
 import { keyspaceOf, measuredMs, type Profile } from '../workload/index.ts';
 import { connectLoadClient } from './client/index.ts';
-import { connectOptionsOf } from './slice-loads.ts';
+import { connectOptionsOf } from './generators.ts';
 
 /** Source: the pods of the profile steady-state. */
 const POD = { resource: 'pods', namespaces: 50, preload: 0, size: 10_240, entropy: 0.35, growth: 0 } as const;

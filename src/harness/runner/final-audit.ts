@@ -6,18 +6,15 @@ import type { ControlClient } from '../cluster/control/index.ts';
 import type { Audit } from '../results/run/index.ts';
 import { type FoundKey, KeyAudit, type Keyspace, MOST_VIOLATION_LINES, type ObjectSpace } from '../workload/index.ts';
 import { auditWatches } from './watches.ts';
-import type { LoadReport, WatchReport } from './worker/generator.ts';
+import type { Reports } from './generators.ts';
 import { sum } from '../results/stats/index.ts';
 
 /** Keys per Range request, as the watch cache of kube-apiserver lists them. */
 const PAGE_KEYS = 2_000;
 
-interface AuditInput {
+interface AuditInput extends Reports {
   readonly control: ControlClient;
   readonly clock: Clock;
-  readonly keyspace: Keyspace;
-  readonly loads: readonly LoadReport[];
-  readonly watches: WatchReport | undefined;
 }
 
 export async function finalAudit({ control, clock, keyspace, loads, watches }: AuditInput): Promise<Audit> {

@@ -20,31 +20,19 @@ import {
   VOLUME_FULL,
   type Warning,
 } from '../results/run/index.ts';
-import { type Keyspace, type Profile, fitProfile, keyspaceOf, measuredMs } from '../workload/index.ts';
+import { type Profile, fitProfile, measuredMs } from '../workload/index.ts';
 import { assertActionsAllowed, runActions } from './actions.ts';
 import type { ClientKind } from './client/index.ts';
 import { type Progress, progressAt } from './collect.ts';
 import { finalAudit } from './final-audit.ts';
-import {
-  DEFAULT_CONNECTIONS,
-  defaultWorkers,
-  Generator,
-  type LoadReport,
-  type RemoteGenerators,
-  START_AFTER_MS,
-  startGeneratorHere,
-  type StartGenerator,
-  type WatchReport,
-} from './worker/generator.ts';
+import { connectOptionsOf, Generators, type Placement, type Reports, START_AFTER_MS } from './generators.ts';
 import { measuredPace } from './measured-pace.ts';
 import { type Sampler, startSampler } from './metrics/sampler.ts';
 import { keysOfOtherRuns } from './other-runs.ts';
 import { RunSeries } from './run-series.ts';
 import { ClusterMonitor, assertSafe, cleanUp, prefixOfRun } from './safety.ts';
 import { type RunParts, summarize, type Measured } from './summarize.ts';
-import { caughtUpWatches, planWatches, reportOfWatches } from './watches.ts';
 import type { SecondRecord } from './worker/recorder.ts';
-import { connectOptionsOf } from './slice-loads.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
 const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
@@ -56,7 +44,7 @@ const MOST_IN_FLIGHT = 40_000;
 /** Time from the start command to the start of the profile, if the command goes to other machines. Source: assumed. */
 const REMOTE_START_AFTER_MS = 1_000;
 
-export interface RunProfileOptions {
+export interface RunProfileOptions extends Placement {
   /** With its includes resolved, as `loadProfile` returns it. */
   readonly profile: Profile;
   readonly target: Target;
@@ -73,10 +61,6 @@ export interface RunProfileOptions {
   readonly allowKubernetes?: boolean | undefined;
   /** Compaction affects the whole cluster. The default allows it only for members that were started here. */
   readonly allowCompaction?: boolean | undefined;
-  /** Generator processes on this machine. Default: one for every two CPUs. */
-  readonly workers?: number | undefined;
-  /** Generators on other machines, instead of those on this one. */
-  readonly remote?: RemoteGenerators | undefined;
   /** The generator's highest rate, from `calibrate`. */
   readonly ceilingPerS?: number | undefined;
   /** Skips the cleanup, for a target that is stopped right after the run. */
@@ -154,10 +138,9 @@ class ProfileRun {
   private onPartial: OnPartial | undefined;
   private partials = 0;
   private handingOver: Promise<void> | undefined;
-  private readonly loads: Generator[] = [];
-  private readonly watchers: Generator[] = [];
+  /** Undefined as long as nothing can have been written. */
+  private generators: Generators | undefined;
   private sampler: Sampler | undefined;
-  private wrote = false;
   private stopReason: string | undefined;
   private stopActions: () => void = () => undefined;
 
@@ -179,21 +162,15 @@ class ProfileRun {
       target.kind === 'endpoints'
         ? await keysOfOtherRuns(this.control, this.options.prefix ?? DEFAULT_PREFIX, target.connection)
         : [];
-    await this.prepare();
+    const generators = await this.prepare();
     const startMs = clock.nowMs() + (this.options.remote === undefined ? START_AFTER_MS : REMOTE_START_AFTER_MS);
     this.sampler = await this.startSampler(startMs);
-    await this.drive(startMs);
+    await this.drive(generators, startMs);
     const endMs = clock.nowMs();
     await this.stopSampling();
-    const loads = await Promise.all(this.loads.map(async (load) => (await load.report()) as LoadReport));
-    const watches = await caughtUpWatches(
-      this.watchers,
-      loads.map((load) => load.ledger),
-      this.keyspace(),
-      clock,
-    );
-    const audit = await this.audit(loads, watches);
-    const parts = this.summary({ loads, watches, audit, startMs, elapsedMs: endMs - startMs });
+    const reports = await generators.finish();
+    const audit = await this.audit(reports);
+    const parts = this.summary({ ...reports, audit, startMs, elapsedMs: endMs - startMs });
     return { ...parts, warnings: [...parts.warnings, ...others] };
   }
 
@@ -210,12 +187,9 @@ class ProfileRun {
     const { onPartial } = this;
     if (onPartial === undefined || due <= this.partials || this.handingOver !== undefined) return;
     this.partials = due;
-    this.handingOver = Promise.all([
-      Promise.all(this.loads.map(async (load) => (await load.report({ isInterim: true })) as LoadReport)),
-      reportOfWatches(this.watchers, true),
-    ])
-      .then(([loads, watches]) =>
-        onPartial(this.summary({ loads, watches, audit: undefined, startMs, elapsedMs, isUnfinished: true })),
+    this.handingOver = this.generators!.interim()
+      .then((reports) =>
+        onPartial(this.summary({ ...reports, audit: undefined, startMs, elapsedMs, isUnfinished: true })),
       )
       .catch((error: unknown) => this.stopEarly(errorMessage(error)))
       .finally(() => (this.handingOver = undefined));
@@ -226,67 +200,35 @@ class ProfileRun {
   ): RunParts {
     const { clock } = this.options;
     return summarize({
+      ...this.options,
       ...reported,
       wallStartMs: clock.wallMs() - clock.nowMs() + reported.startMs,
       profile: this.profile,
-      target: this.options.target,
-      seed: this.options.seed,
       log: this.sampler!.log,
       seconds: this.seconds,
       stopReason: this.stopReason,
-      ceilingPerS: this.options.ceilingPerS,
-      connections: DEFAULT_CONNECTIONS * this.loads.length,
-      remote: this.options.remote,
     });
   }
 
   /** Ends the processes and deletes the keys. Returns a warning if the cluster does not answer. */
   async close(): Promise<Warning | undefined> {
     await this.stopSampling();
-    await Promise.all([...this.loads, ...this.watchers].map((each) => each.quit()));
+    if (this.generators === undefined) return undefined;
+    await this.generators.quit();
     // If members that were started here have failed, their data is deleted with them.
-    if (!this.wrote || this.options.leaveKeys === true || this.options.target.failure() !== undefined) return undefined;
+    if (this.options.leaveKeys === true || this.options.target.failure() !== undefined) return undefined;
     return cleanUp(this.control, this.prefix, this.options.target.connection);
   }
 
-  private async prepare(): Promise<void> {
-    const { target, seed, remote, workers = defaultWorkers() } = this.options;
-    const starts = remote?.places.map(({ start }) => start) ?? Array<StartGenerator>(workers).fill(startGeneratorHere);
-    const shards = starts.length;
-    const connect = await connectOptionsOf(target, this.control, this.options.client);
-    this.wrote = true;
-    for (const start of starts) this.loads.push(new Generator((record) => this.onSecond(record), start));
-    await Promise.all(
-      this.loads.map((load, shard) =>
-        load.prepare({
-          kind: 'load',
-          connect,
-          profile: this.profile,
-          seed,
-          prefix: this.prefix,
-          shard,
-          shards,
-          mayCompact: this.options.allowCompaction ?? target.kind !== 'endpoints',
-          mostInFlight: Math.ceil(MOST_IN_FLIGHT / shards),
-        }),
-      ),
-    );
-    if (this.profile.watches.length === 0) return;
-    const revision = (await this.control.range({ key: this.prefix, limit: 1 })).header?.revision ?? 0;
-    const watches = planWatches(this.profile, this.keyspace(), revision, target.version);
-    // One process for all watches of a machine.
-    const holders = remote === undefined ? starts.slice(0, 1) : starts.slice(0, watches.length);
-    for (const start of holders) this.watchers.push(new Generator(() => undefined, start));
-    await Promise.all(
-      this.watchers.map((watcher, holder) =>
-        watcher.prepare({
-          kind: 'watch',
-          connect,
-          watches: watches.filter((_, i) => i % holders.length === holder),
-          warmupMs: this.profile.warmup,
-        }),
-      ),
-    );
+  private async prepare(): Promise<Generators> {
+    const { options, control, profile, prefix } = this;
+    const { target, seed, clock, client } = options;
+    const connect = await connectOptionsOf(target, control, client);
+    const mayCompact = options.allowCompaction ?? target.kind !== 'endpoints';
+    this.generators = new Generators(clock, options, (record) => this.onSecond(record));
+    await this.generators.prepareLoad({ connect, profile, seed, prefix, mayCompact, mostInFlight: MOST_IN_FLIGHT });
+    await this.generators.openWatches(control, target.version);
+    return this.generators;
   }
 
   private startSampler(startMs: number): Promise<Sampler> {
@@ -315,7 +257,7 @@ class ProfileRun {
   }
 
   /** Resolves when the load is done or was stopped early. */
-  private async drive(startMs: number): Promise<void> {
+  private async drive(generators: Generators, startMs: number): Promise<void> {
     const { clock, signal } = this.options;
     const onAbort = (): void => this.stopEarly('interrupted');
     signal?.addEventListener('abort', onAbort);
@@ -328,10 +270,9 @@ class ProfileRun {
       onEvent: (event) => this.sampler?.log.addEvent(event),
     });
     this.stopActions = () => actions.stop();
-    const tail = clock.after(lastMs - clock.nowMs(), () => this.loads.forEach((load) => load.stop()));
+    const tail = clock.after(lastMs - clock.nowMs(), () => generators.stop());
     try {
-      for (const watcher of this.watchers) watcher.start(startMs);
-      const running = Promise.all(this.loads.map((load) => load.run(startMs)));
+      const running = generators.run(startMs);
       if (signal?.aborted === true) onAbort();
       await Promise.all([running, actions.done]);
     } catch (error) {
@@ -346,14 +287,14 @@ class ProfileRun {
   private stopEarly(reason: string): void {
     if (this.stopReason !== undefined) return;
     this.stopReason = reason;
-    for (const load of this.loads) load.stop();
+    this.generators?.stop();
     this.stopActions();
   }
 
-  private async audit(loads: readonly LoadReport[], watches: WatchReport | undefined): Promise<Audit | undefined> {
+  private async audit(reports: Reports): Promise<Audit | undefined> {
     const { control, options } = this;
     try {
-      return await finalAudit({ control, clock: options.clock, keyspace: this.keyspace(), loads, watches });
+      return await finalAudit({ control, clock: options.clock, ...reports });
     } catch (error) {
       // After a fault the cluster may not answer. The measurement is kept, and the Run has no audit.
       this.stopReason ??= `the final audit failed: ${errorMessage(error)}`;
@@ -361,14 +302,9 @@ class ProfileRun {
     }
   }
 
-  private keyspace(): Keyspace {
-    return keyspaceOf(this.profile, this.prefix, this.options.seed);
-  }
-
   private onSecond(record: SecondRecord): void {
     this.seconds.add(record);
-    const { onProgress } = this.options;
-    const progress = onProgress && progressAt(record.second, this.seconds.recent, this.loads.length, this.profile);
-    if (progress !== undefined) onProgress?.(progress);
+    const progress = progressAt(record.second, this.seconds.recent, this.generators!.senders.length, this.profile);
+    if (progress !== undefined) this.options.onProgress?.(progress);
   }
 }

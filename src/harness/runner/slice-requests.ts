@@ -1,6 +1,6 @@
 /** What the generators counted in a slice. Without the histograms of a run: making them would take as long as a short slice. */
 import { ascending, sum, nearestRank } from '../results/stats/index.ts';
-import type { SliceReports } from './slice-loads.ts';
+import type { Reports } from './generators.ts';
 import type { ClassRecord, SparseCounts } from './worker/recorder.ts';
 
 /** Empty without requests. */
@@ -22,7 +22,7 @@ export interface SliceRequests {
   readonly deliveryMs: TimesMs;
 }
 
-export function requestsOf({ loads, watches }: SliceReports, hasWarmup: boolean): SliceRequests {
+export function requestsOf({ loads, watches }: Reports, hasWarmup: boolean): SliceRequests {
   const records = loads.flatMap(({ classes }) => classes).filter(({ phase }) => !hasWarmup || phase > 0);
   const kinds = [...new Set(records.map((record) => record.class))].sort();
   return {

@@ -12,9 +12,10 @@ import { sum } from '../results/stats/index.ts';
 import { leaderOf } from './actions.ts';
 import { fillDatabase } from './fill.ts';
 import { finalAudit } from './final-audit.ts';
+import type { Reports } from './generators.ts';
 import { assertSafe, cleanUp, compactHistory, prefixOfRun } from './safety.ts';
 import { countersOf, useBetween, type ServerUse } from './slice-counters.ts';
-import type { SliceKeys, SliceLoads, SliceReports } from './slice-loads.ts';
+import type { SliceKeys, SliceLoads } from './slice-loads.ts';
 import { requestsOf, type SliceRequests } from './slice-requests.ts';
 import { auditWatches } from './watches.ts';
 
@@ -217,7 +218,7 @@ export class SliceTarget {
   }
 
   /** The keys of a large preload are read back only after its first slice. */
-  private async audit(profile: Profile, reports: SliceReports, clock: Clock): Promise<readonly string[]> {
+  private async audit(profile: Profile, reports: Reports, clock: Clock): Promise<readonly string[]> {
     const { keyspace, loads, watches } = reports;
     if (this.audited.has(profile.objects)) {
       const ledgers = loads.map(({ ledger }) => ledger);

@@ -18,6 +18,7 @@ import {
 import { shareOfTime, steadyState, sum } from '../results/stats/index.ts';
 import { measuredMs, type Profile } from '../workload/index.ts';
 import { collectClasses, latencyOfCounts } from './collect.ts';
+import { CONNECT_DEFAULTS } from './generators.ts';
 import { withoutJobs } from './measured-pace.ts';
 import { serverStats } from './metrics/changes.ts';
 import { endOf } from '../results/merged-series.ts';
@@ -47,8 +48,7 @@ export interface Measured {
   readonly elapsedMs: number;
   /** Why the run was stopped early; undefined if it was not. */
   readonly stopReason: string | undefined;
-  readonly ceilingPerS: number | undefined;
-  readonly connections: number;
+  readonly ceilingPerS?: number | undefined;
   readonly remote?: RemoteGenerators | undefined;
 }
 
@@ -141,7 +141,7 @@ function generatorStats(measured: Measured, elapsedS: number, total: Run['total'
     saturated: because.length > 0,
     ...(because.length > 0 ? { because } : {}),
     workers: loads.length,
-    connections: measured.connections,
+    connections: CONNECT_DEFAULTS.connections * loads.length,
     scheduleLagMs: lag,
   };
 }

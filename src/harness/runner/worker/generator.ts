@@ -1,6 +1,5 @@
 /** A load generator process as the runner controls it, and the messages between them. */
 import { fork } from 'node:child_process';
-import { availableParallelism } from 'node:os';
 import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
 import type { ByteString } from '../../../common/base/bytes.ts';
@@ -9,20 +8,6 @@ import { compiledEntry } from '../../../common/platform/process.ts';
 import type { LedgerReport, Profile } from '../../workload/index.ts';
 import type { ConnectOptions } from '../client/index.ts';
 import type { ClassRecord, SecondRecord, SparseCounts } from './recorder.ts';
-
-// The calibration and every run share these defaults, because a ceiling is comparable only to load that is sent alike.
-
-/** Time from the start command to the start of the profile, so that every generator has received the command by then. */
-export const START_AFTER_MS = 200;
-/** Connections per generator. */
-export const DEFAULT_CONNECTIONS = 8;
-/** etcd's own request timeout is 5 s plus two election timeouts, so etcd has given up by then. */
-export const REQUEST_TIMEOUT_MS = 10_000;
-
-/** One generator process for every two CPUs. The other CPUs are for the target. */
-export function defaultWorkers(): number {
-  return Math.max(1, Math.floor(availableParallelism() / 2));
-}
 
 /** The load of one generator process: one of `shards` parts of the profile. */
 export interface LoadTaskConfig {
@@ -38,8 +23,8 @@ export interface LoadTaskConfig {
   readonly prefix: ByteString;
   readonly shard: number;
   readonly shards: number;
-  readonly mayCompact: boolean;
-  readonly mostInFlight: number;
+  readonly mayCompact?: boolean;
+  readonly mostInFlight?: number;
 }
 
 /** The task of the process that holds the watches. */
@@ -192,12 +177,12 @@ export class Generator {
   private failure: Error | undefined;
   isRunning = true;
 
-  constructor(onSecond: (record: SecondRecord) => void, start = startGeneratorHere) {
+  constructor(onSecond?: (record: SecondRecord) => void, start = startGeneratorHere) {
     let exit = (): void => undefined;
     this.exited = new Promise((resolve) => (exit = resolve));
     this.process = start({
       onMessage: (message) => {
-        if (message.kind === 'second') onSecond(message.record);
+        if (message.kind === 'second') onSecond?.(message.record);
         else if (message.kind === 'failed') this.fail(new OperationError(message.message));
         else this.settle(message);
       },

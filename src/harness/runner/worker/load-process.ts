@@ -131,7 +131,7 @@ class LoadTask {
 
   /** Resolves when all operations are done. */
   async run(startMs: number, onSecond: (record: SecondRecord) => void): Promise<void> {
-    const { profile, prefix, seed, mayCompact, mostInFlight } = this.config;
+    const { profile, prefix, seed, mayCompact = false, mostInFlight = Infinity } = this.config;
     const context = { keyspace: keyspaceOf(profile, prefix, seed), ledger: this.ledger, mayCompact };
     const plan = this.plan!;
     this.recorder = new Recorder(startMs, phaseEndsMs(profile), (record) => {

@@ -1,0 +1,129 @@
+/** The processes that send a load and hold its watches: of a run, of the slices of a gate, or of the calibration. */
+import { availableParallelism } from 'node:os';
+import type { Clock } from '../../common/base/clock.ts';
+import { definedOf } from '../../common/base/defined.ts';
+import type { ControlClient } from '../cluster/control/index.ts';
+import type { Target } from '../cluster/index.ts';
+import { keyspaceOf, type Keyspace, type LedgerReport } from '../workload/index.ts';
+import type { ClientKind, ConnectOptions } from './client/index.ts';
+import { caughtUpWatches, planWatches, reportOfWatches } from './watches.ts';
+import { Generator } from './worker/generator.ts';
+import type { LoadReport, LoadTaskConfig, RemoteGenerators, WatchReport } from './worker/generator.ts';
+import type { SecondRecord } from './worker/recorder.ts';
+
+// The calibration and every run share these defaults, because a ceiling is comparable only to load that is sent alike.
+
+/** Time from the start command to the start of the profile, so that every generator has received the command by then. */
+export const START_AFTER_MS = 200;
+/** Connections per generator. etcd's own request timeout is 5 s plus two election timeouts, so etcd has given up by `timeoutMs`. */
+export const CONNECT_DEFAULTS = { connections: 8, timeoutMs: 10_000 };
+
+/** One generator process for every two CPUs. The other CPUs are for the target. */
+function defaultWorkers(): number {
+  return Math.max(1, Math.floor(availableParallelism() / 2));
+}
+
+/** With an auth token if the target has a user. etcd's simple tokens do not expire while they are used. */
+export async function connectOptionsOf(
+  { endpoints, listed, connection: { tls, user } }: Target,
+  control: ControlClient,
+  client: ClientKind = 'lean',
+): Promise<ConnectOptions> {
+  const token = user && (await control.authenticate(user)).token;
+  return { ...CONNECT_DEFAULTS, client, endpoints, ...definedOf({ tls, token, listed }) };
+}
+
+export interface Placement {
+  /** Generator processes on this machine. Default: one for every two CPUs. */
+  readonly workers?: number | undefined;
+  /** Generators on other machines, instead of those on this one. */
+  readonly remote?: RemoteGenerators | undefined;
+}
+
+/** Of all generators together. */
+type Load = Omit<LoadTaskConfig, 'kind' | 'shard' | 'shards' | 'preloaded'>;
+
+export interface Reports {
+  readonly keyspace: Keyspace;
+  readonly loads: readonly LoadReport[];
+  readonly watches: WatchReport | undefined;
+}
+
+export class Generators {
+  readonly clock: Clock;
+  readonly senders: readonly Generator[];
+  private readonly places: RemoteGenerators['places'] | undefined;
+  /** One for all watches of a machine, started for the first profile that has watches. */
+  private readonly watchers: Generator[] = [];
+  private prepared: (Load & { keyspace: Keyspace; watchers: Generator[] }) | undefined;
+
+  constructor(clock: Clock, { workers, remote }: Placement = {}, onSecond?: (record: SecondRecord) => void) {
+    this.clock = clock;
+    this.places = remote?.places;
+    const length = this.places?.length ?? workers ?? defaultWorkers();
+    this.senders = Array.from({ length }, (_, i) => new Generator(onSecond, this.places?.[i]?.start));
+  }
+
+  get isRunning(): boolean {
+    return [...this.senders, ...this.watchers].every((generator) => generator.isRunning);
+  }
+
+  /** Writes the preload, unless `preloaded` has its ledgers. */
+  async prepareLoad(load: Load, preloaded?: readonly LedgerReport[]): Promise<void> {
+    const shards = this.senders.length;
+    const mostInFlight = Math.ceil((load.mostInFlight ?? Infinity) / shards);
+    const task = { ...load, kind: 'load', shards, mostInFlight } as const;
+    await Promise.all(this.senders.map((one, shard) => one.prepare({ ...task, shard, preloaded: preloaded?.[shard] })));
+    this.prepared = { ...load, keyspace: keyspaceOf(load.profile, load.prefix, load.seed), watchers: [] };
+  }
+
+  async openWatches(control: ControlClient, version: string): Promise<void> {
+    const { connect, profile, keyspace, watchers } = this.prepared!;
+    if (profile.watches.length === 0) return;
+    const revision = (await control.range({ key: keyspace.prefix, limit: 1 })).header?.revision ?? 0;
+    const all = planWatches(profile, keyspace, revision, version);
+    for (let i = 0; i < Math.min(this.places?.length ?? 1, all.length); i++) {
+      watchers.push((this.watchers[i] ??= new Generator(undefined, this.places?.[i]?.start)));
+    }
+    const opening = watchers.map((watcher, holder) => {
+      const watches = all.filter((_, i) => i % watchers.length === holder);
+      return watcher.prepare({ kind: 'watch', connect, watches, warmupMs: profile.warmup });
+    });
+    await Promise.all(opening);
+  }
+
+  async run(startMs: number): Promise<void> {
+    for (const watcher of this.prepared!.watchers) watcher.start(startMs);
+    await Promise.all(this.senders.map((sender) => sender.run(startMs)));
+  }
+
+  /** While the load goes on. The ledgers are empty. */
+  async interim(): Promise<Reports> {
+    const { keyspace, watchers } = this.prepared!;
+    const [loads, watches] = await Promise.all([this.loadReports(true), reportOfWatches(watchers, true)]);
+    return { keyspace, loads, watches };
+  }
+
+  /** Waits until the watches have caught up, and closes them. */
+  async finish(): Promise<Reports> {
+    const { keyspace, connect, watchers } = this.prepared!;
+    const loads = await this.loadReports(false);
+    const ledgers = loads.map(({ ledger }) => ledger);
+    const watches = await caughtUpWatches(watchers, ledgers, keyspace, this.clock);
+    for (const watcher of watchers) await watcher.prepare({ kind: 'watch', connect, watches: [], warmupMs: 0 });
+    return { keyspace, loads, watches };
+  }
+
+  private loadReports(isInterim: boolean): Promise<LoadReport[]> {
+    return Promise.all(this.senders.map(async (sender) => (await sender.report({ isInterim })) as LoadReport));
+  }
+
+  /** Ends the load that is running. */
+  stop(): void {
+    for (const sender of this.senders) sender.stop();
+  }
+
+  async quit(): Promise<void> {
+    await Promise.all([...this.senders, ...this.watchers].map((generator) => generator.quit()));
+  }
+}
