@@ -122,10 +122,8 @@ export type Profile = Omit<z.infer<typeof ProfileSchema>, 'whenSet'> & {
 export type WatchGroup = z.infer<typeof WatchSchema>;
 export type Action = z.infer<typeof ActionSchema>;
 
-type JsonSchema = Readonly<Record<string, unknown>>;
-
 /** The JSON Schema of profiles, for completion and checks in an editor. */
-export function profileJsonSchema(): JsonSchema {
+export function profileJsonSchema(): Readonly<Record<string, unknown>> {
   return z.toJSONSchema(ProfileSchema, {
     io: 'input',
     // A parameter can stand for a quantity or a choice.
@@ -209,7 +207,7 @@ export function profileMistakes(written: unknown): readonly Mistake[] {
 }
 
 function schemaMistakes(data: unknown): readonly Mistake[] {
-  const issues = (ProfileSchema.safeParse(data).error?.issues ?? []).map(mostRelevant);
+  const issues = (ProfileSchema.safeParse(data, { error: unknownKeysText }).error?.issues ?? []).map(mostRelevant);
   const unknown = issues.filter((issue) => issue.code === 'unrecognized_keys');
   // A misspelt key causes two errors: one unknown key and one missing key. The unknown key explains both.
   const others = issues.filter(
@@ -229,10 +227,6 @@ type Issue = z.core.$ZodIssue;
 /** Where the error is, what is wrong, and what is allowed. */
 function describeIssue(issue: Issue, data: unknown): string {
   const place = issue.path.length === 0 ? '' : `${issue.path.map(String).join('.')}: `;
-  if (issue.code === 'unrecognized_keys') {
-    const unknown = issue.keys.map((key) => `"${key}"`).join(', ');
-    return `${place}unknown key ${unknown}; allowed: ${allowedKeys(issue.path, data).join(', ')}`;
-  }
   if (issue.code === 'invalid_union' && 'options' in issue && Array.isArray(issue.options)) {
     return `${place}${describeValue(valueAt(issue.path, data))}; allowed: ${issue.options.join(', ')}`;
   }
@@ -259,39 +253,11 @@ function relevanceOf(issue: Issue): number {
   return issue.path.length * 2 + (issue.code === 'invalid_type' ? 0 : 1);
 }
 
-/** The keys allowed at `path` according to the JSON Schema. In a union, the data selects the branch. */
-function allowedKeys(path: readonly PropertyKey[], data: unknown): string[] {
-  let schema: JsonSchema | undefined = branchOf(profileJsonSchema(), data);
-  let value = data;
-  for (const key of path) {
-    value = memberOf(value, key);
-    schema = branchOf(childOf(schema, key), value);
-  }
-  return isRecord(schema?.['properties']) ? Object.keys(schema['properties']) : [];
-}
-
-function childOf(schema: JsonSchema | undefined, key: PropertyKey): JsonSchema | undefined {
-  const properties = schema?.['properties'];
-  const child =
-    typeof key === 'number'
-      ? schema?.['items']
-      : isRecord(properties) && Object.hasOwn(properties, key)
-        ? properties[String(key)]
-        : schema?.['additionalProperties'];
-  return isRecord(child) ? child : undefined;
-}
-
-/** The branch of a union whose constants match the value. A schema without branches is returned as it is. */
-function branchOf(schema: JsonSchema | undefined, value: unknown): JsonSchema | undefined {
-  const branches = schema?.['oneOf'] ?? schema?.['anyOf'];
-  if (!Array.isArray(branches)) return schema;
-  return branches.filter(isRecord).find((branch) => {
-    const properties = branch['properties'];
-    if (!isRecord(properties) || !isRecord(value)) return false;
-    return Object.entries(properties).every(
-      ([key, each]) => !isRecord(each) || each['const'] === undefined || each['const'] === value[key],
-    );
-  });
+/** Only while zod parses does an issue know its object, and so the keys that are allowed. */
+function unknownKeysText(issue: z.core.$ZodRawIssue): string | undefined {
+  if (issue.code !== 'unrecognized_keys' || !(issue.inst instanceof z.ZodObject)) return undefined;
+  const unknown = issue.keys.map((key) => `"${key}"`).join(', ');
+  return `unknown key ${unknown}; allowed: ${Object.keys(issue.inst.shape).join(', ')}`;
 }
 
 function valueAt(path: readonly PropertyKey[], data: unknown): unknown {
