@@ -97,23 +97,7 @@ export interface Script {
 
 /** A script with a single request. */
 export function once(call: Call): Script {
-  return new Once(call);
-}
-
-class Once implements Script {
-  /** Undefined once it is sent. */
-  private call: Call | undefined;
-
-  constructor(call: Call) {
-    this.call = call;
-  }
-
-  next(): Step {
-    const { call } = this;
-    if (call === undefined) return DONE;
-    this.call = undefined;
-    return { kind: 'send', call };
-  }
+  return { next: (reply) => (reply === undefined ? send(call) : DONE) };
 }
 
 export function send(call: Call): Step {

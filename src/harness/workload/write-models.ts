@@ -122,17 +122,17 @@ function knownRevision({ context, space, object }: Subject): number {
 
 /** Creates the object with one Txn. A conflict means that it already exists, and ends the script. */
 export function createObject(subject: Subject, step: number, lease?: LeaseSlot): Script {
-  return new Create(subject, step, lease);
+  return new ConditionalWrite('create', subject, step, lease);
 }
 
 /** Updates the object from its last known revision, and after a conflict from the revision in the answer. */
 export function updateObject(subject: Subject, step: number, lease?: LeaseSlot): Script {
-  return new Update(subject, step, lease);
+  return new ConditionalWrite('update', subject, step, lease);
 }
 
 /** Reads the object and deletes it, and after a conflict tries again from the revision in the answer. */
 export function deleteObject(subject: Subject): Script {
-  return afterGet(subject, new Delete(subject));
+  return afterGet(subject, new ConditionalWrite('delete', subject, 0));
 }
 
 /** Updates an object that kube-apiserver does not cache, such as an event, so that it has to read it first. */
@@ -175,71 +175,33 @@ export function writeLeased(subject: Subject, step: number, leases: SharedLeases
   };
 }
 
-// Classes instead of closures, because one of these objects lives as long as each request of a run.
-
-class Create implements Script {
+/**
+ * A Txn that compares the revision of the object, and is repeated if the answer to a conflict has another one. A class instead of a
+ * closure, because one of these objects lives as long as each request of a run.
+ */
+class ConditionalWrite implements Script {
+  private readonly verb: 'create' | 'update' | 'delete';
   private readonly subject: Subject;
   private readonly step: number;
   private readonly lease: LeaseSlot | undefined;
-  private sent = false;
-
-  constructor(subject: Subject, step: number, lease: LeaseSlot | undefined) {
-    this.subject = subject;
-    this.step = step;
-    this.lease = lease;
-  }
-
-  next(_reply: Reply | undefined, intendedMs: number): Step {
-    if (this.sent) return DONE;
-    this.sent = true;
-    const { subject, step, lease } = this;
-    return { kind: 'send', call: createCall(subject, nextValue(subject, step, intendedMs), lease?.id) };
-  }
-}
-
-/** A Txn that compares the revision of the object, and is repeated after a conflict. */
-abstract class Conditional implements Script {
-  protected readonly subject: Subject;
-  private revision: number | undefined = undefined;
   private retries = 0;
 
-  constructor(subject: Subject) {
+  constructor(verb: ConditionalWrite['verb'], subject: Subject, step: number, lease?: LeaseSlot) {
+    this.verb = verb;
     this.subject = subject;
-  }
-
-  protected abstract call(revision: number, intendedMs: number): Call;
-
-  next(reply: Reply | undefined, intendedMs: number): Step {
-    if (this.revision === undefined || reply === undefined) {
-      this.revision = knownRevision(this.subject);
-    } else if (reply.succeeded || reply.modRevision === 0 || this.retries++ >= MOST_RETRIES) {
-      return DONE;
-    } else {
-      this.revision = reply.modRevision;
-    }
-    return { kind: 'send', call: this.call(this.revision, intendedMs) };
-  }
-}
-
-class Update extends Conditional {
-  private readonly step: number;
-  private readonly lease: LeaseSlot | undefined;
-
-  constructor(subject: Subject, step: number, lease: LeaseSlot | undefined) {
-    super(subject);
     this.step = step;
     this.lease = lease;
   }
 
-  protected call(revision: number, intendedMs: number): Call {
-    const { subject, step, lease } = this;
-    return updateCall(subject, revision, nextValue(subject, step, intendedMs), lease?.id);
-  }
-}
-
-class Delete extends Conditional {
-  protected call(revision: number): Call {
-    return deleteCall(this.subject, revision);
+  next(reply: Reply | undefined, intendedMs: number): Step {
+    if (reply !== undefined && (reply.succeeded || reply.modRevision === 0 || this.retries++ >= MOST_RETRIES)) {
+      return DONE;
+    }
+    const { verb, subject, step, lease } = this;
+    if (verb === 'create') return send(createCall(subject, nextValue(subject, step, intendedMs), lease?.id));
+    const revision = reply?.modRevision ?? knownRevision(subject);
+    if (verb === 'delete') return send(deleteCall(subject, revision));
+    return send(updateCall(subject, revision, nextValue(subject, step, intendedMs), lease?.id));
   }
 }
 
