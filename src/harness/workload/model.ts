@@ -57,7 +57,6 @@ export interface Reply {
   readonly modRevision: number;
   /** The number of objects in the answer. */
   readonly kvs: number;
-  readonly count: number;
   readonly more: boolean;
   /** The last key in the answer, if there are more. */
   readonly lastKey: ByteString;

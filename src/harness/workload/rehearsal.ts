@@ -42,7 +42,7 @@ function answer(call: Call, { spaces }: Keyspace, ledger: Ledger, existing: Set<
     else existing.add(key);
   }
   const kvs = modRevision > 0 ? 1 : 0;
-  return { revision: 1, succeeded: true, modRevision, kvs, count: kvs, more: false, lastKey: '', leaseId: 1n, ttlS: 1 };
+  return { revision: 1, succeeded: true, modRevision, kvs, more: false, lastKey: '', leaseId: 1n, ttlS: 1 };
 }
 
 export function valueBytes(call: Call): number {

@@ -63,7 +63,7 @@ const answers = [];
 const client = {
   call(_request, _connection, _nowMs, caller) {
     requests++;
-    const reply = { revision: ++revision, succeeded: true, modRevision: 0, kvs: 0, count: 0, more: false, lastKey: '', leaseId: 0n, ttlS: 0 }; // prettier-ignore
+    const reply = { revision: ++revision, succeeded: true, modRevision: 0, kvs: 0, more: false, lastKey: '', leaseId: 0n, ttlS: 0 }; // prettier-ignore
     answers.push(() => caller.answered(undefined, reply));
   },
 };

@@ -14,7 +14,6 @@ const NOTHING: Reply = {
   succeeded: true,
   modRevision: 0,
   kvs: 0,
-  count: 0,
   more: false,
   lastKey: '',
   leaseId: 0n,
@@ -74,7 +73,6 @@ export class Store {
     within.sort();
     const page = limit > 0 ? within.slice(0, limit) : within;
     return {
-      count: within.length,
       kvs: countOnly ? 0 : page.length,
       more: page.length < within.length && !countOnly,
       lastKey: page.at(-1) ?? '',

@@ -1,6 +1,6 @@
 /** Load requests as bytes, and answers as the few values that a load run uses. */
-import { byteStringFrom } from '../../../common/base/bytes.ts';
 import { EventType, GrpcCode, SCHEMA } from '../../../common/api/index.ts';
+import { keyOf } from '../../../common/api/key-value.ts';
 import { Reader } from '../../../common/api/protobuf.ts';
 import { codecs } from '../../../common/wire/messages/index.ts';
 import type { LoadMethod, LoadRequest, Reply } from '../../workload/index.ts';
@@ -69,8 +69,6 @@ const HEADER = SCHEMA.RangeResponse.header[0];
 const REVISION = SCHEMA.ResponseHeader.revision[0];
 const KVS = SCHEMA.RangeResponse.kvs[0];
 const MORE = SCHEMA.RangeResponse.more[0];
-const COUNT = SCHEMA.RangeResponse.count[0];
-const KEY = SCHEMA.KeyValue.key[0];
 const MOD_REVISION = SCHEMA.KeyValue.modRevision[0];
 const SUCCEEDED = SCHEMA.TxnResponse.succeeded[0];
 const RESPONSES = SCHEMA.TxnResponse.responses[0];
@@ -120,7 +118,6 @@ function emptyReply(): Draft {
     succeeded: true,
     modRevision: 0,
     kvs: 0,
-    count: 0,
     more: false,
     lastKey: '',
     leaseId: 0n,
@@ -134,7 +131,6 @@ function clear(reply: Draft): void {
   reply.succeeded = true;
   reply.modRevision = 0;
   reply.kvs = 0;
-  reply.count = 0;
   reply.more = false;
   reply.lastKey = '';
   reply.leaseId = 0n;
@@ -170,13 +166,11 @@ function readRange(reader: Reader, reply: Draft): void {
       reader.close(outer);
     } else if (number === MORE) {
       reply.more = reader.bool();
-    } else if (number === COUNT) {
-      reply.count = reader.int64();
     } else {
       reader.skip(tag);
     }
   }
-  if (reply.more) reply.lastKey = keyIn(new Reader(reader.bytes, lastStart, lastEnd));
+  if (reply.more) reply.lastKey = keyOf(reader.bytes.subarray(lastStart, lastEnd));
 }
 
 function modRevisionIn(reader: Reader): number {
@@ -187,21 +181,6 @@ function modRevisionIn(reader: Reader): number {
     else reader.skip(tag);
   }
   return revision;
-}
-
-function keyIn(reader: Reader): string {
-  let key = '';
-  while (reader.pos < reader.end) {
-    const tag = reader.tag();
-    if (tag >>> 3 === KEY) {
-      const end = reader.length() + reader.pos;
-      key = byteStringFrom(reader.bytes, reader.pos, end);
-      reader.pos = end;
-    } else {
-      reader.skip(tag);
-    }
-  }
-  return key;
 }
 
 function readTxn(reader: Reader, reply: Draft): void {

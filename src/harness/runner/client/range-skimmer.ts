@@ -61,7 +61,6 @@ export class RangeSkimmer {
       revision: before.revision || part.revision,
       modRevision: before.kvs === 0 ? part.modRevision : before.modRevision,
       kvs: before.kvs + part.kvs,
-      count: before.count || part.count,
       more: before.more || part.more,
       lastKey: lastObject === undefined ? before.lastKey : keyOf(this.buffer.subarray(...lastObject)),
     };

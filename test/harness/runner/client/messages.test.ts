@@ -30,7 +30,6 @@ describe('digest', () => {
           succeeded: true,
           modRevision: decoded.kvs[0]?.modRevision ?? 0,
           kvs: decoded.kvs.length,
-          count: decoded.count,
           more: decoded.more,
           lastKey: decoded.more ? (decoded.kvs.at(-1)?.key ?? '') : '',
           leaseId: 0n,
