@@ -10,14 +10,10 @@ export type Task<Result = void> = Generator<number, Result, void>;
 
 export class SimulatedTime {
   nowMs = 0;
-  private readonly due = new TinyQueue<{ atMs: number; order: number; action: () => void }>(
-    [],
-    (a, b) => a.atMs - b.atMs || a.order - b.order,
-  );
-  private order = 0;
+  private readonly due = new DueHeap<() => void>();
 
   at(atMs: number, action: () => void): void {
-    this.due.push({ atMs, order: this.order++, action });
+    this.due.push(atMs, action);
   }
 
   start(task: Task): void {
@@ -30,9 +26,9 @@ export class SimulatedTime {
 
   /** Returns when nothing is left to do. */
   run(): void {
-    for (let next = this.due.pop(); next !== undefined; next = this.due.pop()) {
-      this.nowMs = next.atMs;
-      next.action();
+    while (this.due.size > 0) {
+      this.nowMs = this.due.nextMs;
+      this.due.pop()!();
     }
   }
 }
@@ -130,5 +126,31 @@ class Fifo<Item> {
   shift(): Item | undefined {
     if (this.leaving.length === 0) [this.leaving, this.coming] = [this.coming.reverse(), this.leaving];
     return this.leaving.pop();
+  }
+}
+
+/** A binary heap: the item that is due first comes out first. Items due at the same time come out in the order they went in. */
+export class DueHeap<Item> {
+  private readonly entries = new TinyQueue<{ dueMs: number; order: number; item: Item }>(
+    [],
+    (a, b) => a.dueMs - b.dueMs || a.order - b.order,
+  );
+  private order = 0;
+
+  get size(): number {
+    return this.entries.length;
+  }
+
+  /** When the first item is due; Infinity if the heap is empty. */
+  get nextMs(): number {
+    return this.entries.peek()?.dueMs ?? Infinity;
+  }
+
+  push(dueMs: number, item: Item): void {
+    this.entries.push({ dueMs, order: this.order++, item });
+  }
+
+  pop(): Item | undefined {
+    return this.entries.pop()?.item;
   }
 }

@@ -86,11 +86,8 @@ const driver = new Driver({
   revisions: new RevisionChecker(),
   models: profile.sources.map((source) => modelOf(source, { keyspace, ledger, mayCompact: false })),
   sourceNames: profile.sources.map(({ name }) => name),
-  nextOperation: () => plan.next(),
-  closed: [],
-  levelAt: () => 1,
+  plan,
   startMs: 0,
-  durationMs: plan.durationMs,
   mostInFlight: Infinity,
 });
 let done = false;

@@ -2,17 +2,17 @@
  * Runs operations: starts each at its intended time, sends what its script asks for, and passes the answers back to the
  * script. The schedule never waits for an answer. If too many operations are in flight, new ones are skipped and counted.
  */
-import TinyQueue from 'tinyqueue';
 import type { Clock } from '../../../common/base/clock.ts';
 import { FreeList } from '../../../common/base/allocation.ts';
+import { DueHeap } from '../../workload/control-loop.ts';
 import type {
   Call,
   ClosedLoop,
   LeaseSlot,
   Ledger,
-  Levels,
   Model,
   Operation,
+  OperationPlan,
   Reply,
   RevisionChecker,
   Script,
@@ -31,14 +31,10 @@ interface DriverOptions {
   /** One per source. */
   readonly models: readonly Model[];
   readonly sourceNames: readonly string[];
-  /** The next open-loop operation of this process, in order of time. */
-  readonly nextOperation: () => Operation | undefined;
-  readonly closed: readonly ClosedLoop[];
-  /** The share of a closed loop's clients that are active at a time. */
-  readonly levels: Pick<Levels, 'levelAt' | 'steadyUntil'>;
+  /** The part of this process. Its level is the share of a closed loop's clients that are active at a time. */
+  readonly plan: OperationPlan;
   /** When the profile starts (CLOCK_MONOTONIC). */
   readonly startMs: number;
-  readonly durationMs: number;
   /** Arrivals beyond this many operations in flight are skipped. Those that wait for their next step do not count. */
   readonly mostInFlight: number;
 }
@@ -71,8 +67,8 @@ export class Driver {
 
   constructor(options: DriverOptions) {
     this.options = options;
-    this.upcoming = options.nextOperation();
-    for (const loop of options.closed) {
+    this.upcoming = options.plan.next();
+    for (const loop of options.plan.closed) {
       for (let number = 0; number < loop.clients; number++) {
         const client: LoopClient = { loop, number, intendedMs: 0 };
         if (this.plan(client, options.startMs)) this.waiting.push(client.intendedMs, client);
@@ -138,7 +134,7 @@ export class Driver {
 
   private startUpcoming(intendedMs: number): void {
     const operation = this.upcoming!;
-    this.upcoming = this.options.nextOperation();
+    this.upcoming = this.options.plan.next();
     if (this.inFlight - this.resting >= this.options.mostInFlight) this.skip(operation.source, intendedMs);
     else this.start(operation, intendedMs, intendedMs, undefined);
   }
@@ -166,13 +162,13 @@ export class Driver {
 
   private startClient(client: LoopClient, dueMs: number): void {
     const { loop, number, intendedMs } = client;
-    const { startMs, levels } = this.options;
+    const { startMs, plan } = this.options;
     const atMs = intendedMs - startMs;
-    if (loop.limit !== undefined || number < loop.clients * levels.levelAt(atMs)) {
+    if (loop.limit !== undefined || number < loop.clients * plan.levels.levelAt(atMs)) {
       this.start(loop.next(atMs), intendedMs, dueMs, client);
-    } else if (atMs < this.options.durationMs) {
+    } else if (atMs < plan.durationMs) {
       // A microsecond later, because rounding could otherwise put the client before the change.
-      const changeMs = startMs + levels.steadyUntil(atMs) + 0.001;
+      const changeMs = startMs + plan.levels.steadyUntil(atMs) + 0.001;
       client.intendedMs = changeMs > dueMs ? changeMs : dueMs + IDLE_CLIENT_MS;
       this.waiting.push(client.intendedMs, client);
     }
@@ -303,10 +299,10 @@ export class Driver {
 
   /** Sets when a closed loop's client sends next. Returns false if the rate limit or the end of the profile forbids it. */
   private plan(client: LoopClient, nowMs: number): boolean {
-    const { startMs, durationMs } = this.options;
+    const { startMs, plan } = this.options;
     const limit = client.loop.limit;
     const atMs = limit === undefined ? nowMs - startMs : limit();
-    if (atMs === undefined || atMs >= durationMs || this.stopped) return false;
+    if (atMs === undefined || atMs >= plan.durationMs || this.stopped) return false;
     client.intendedMs = startMs + atMs;
     return true;
   }
@@ -363,31 +359,5 @@ class ActiveOperation implements LoadCaller {
 
   answered(error: LoadError | undefined, reply: Reply): void {
     this.driver.answered(this, this.call!, error, reply);
-  }
-}
-
-/** A binary heap: the item that is due first comes out first. Items due at the same time come out in the order they went in. */
-export class DueHeap<Item> {
-  private readonly entries = new TinyQueue<{ dueMs: number; order: number; item: Item }>(
-    [],
-    (a, b) => a.dueMs - b.dueMs || a.order - b.order,
-  );
-  private order = 0;
-
-  get size(): number {
-    return this.entries.length;
-  }
-
-  /** When the first item is due; Infinity if the heap is empty. */
-  get nextMs(): number {
-    return this.entries.peek()?.dueMs ?? Infinity;
-  }
-
-  push(dueMs: number, item: Item): void {
-    this.entries.push({ dueMs, order: this.order++, item });
-  }
-
-  pop(): Item | undefined {
-    return this.entries.pop()?.item;
   }
 }

@@ -1,9 +1,7 @@
 /** A load generator process. It obeys the runner (generator.ts) and exits when the runner is gone. */
-import type { Clock } from '../../../common/base/clock.ts';
 import { OperationError, errorMessage } from '../../../common/base/errors.ts';
 import { realClock } from '../../../common/platform/clock.ts';
 import {
-  type Keyspace,
   type Ledger,
   type LedgerReport,
   type ModelContext,
@@ -76,7 +74,7 @@ async function handle(message: ToWorker): Promise<FromWorker | undefined> {
 
 function newTask(config: LoadTaskConfig | WatchTaskConfig): LoadTask | WatchTask {
   const client = connectLoadClient(config.connect, clock);
-  return config.kind === 'load' ? new LoadTask(config, clock, client) : new WatchTask(config, clock, client);
+  return config.kind === 'load' ? new LoadTask(config, client) : new WatchTask(config, clock, client);
 }
 
 function send(message: FromWorker): void {
@@ -95,9 +93,8 @@ function quit(): void {
 /** The load of this process: writes the objects that the profile preloads, runs the operations, reports. */
 class LoadTask {
   private readonly config: LoadTaskConfig;
-  private readonly clock: Clock;
   private readonly client: LoadClient;
-  private readonly ledger: Ledger;
+  private readonly context: ModelContext;
   private readonly revisions = new RevisionChecker();
   private plan: OperationPlan | undefined;
   private recorder: Recorder | undefined;
@@ -106,24 +103,22 @@ class LoadTask {
   private closed = false;
   private cpuBefore = process.cpuUsage();
 
-  constructor(config: LoadTaskConfig, clock: Clock, client: LoadClient) {
+  constructor(config: LoadTaskConfig, client: LoadClient) {
     this.config = config;
-    this.clock = clock;
     this.client = client;
+    const keyspace = keyspaceOf(config.profile, config.prefix, config.seed);
     // Objects below `count` are written again and can have a watch each, so the ledger must never drop them.
-    this.ledger = newLedger(
-      Object.values(config.profile.objects).map(({ count, preload }) => Math.max(count, preload)),
-    );
+    const ledger = newLedger(keyspace.objects.map(({ kind }) => Math.max(kind.count, kind.preload)));
+    this.context = { keyspace, ledger, mayCompact: config.mayCompact ?? false };
   }
 
   async prepare(): Promise<void> {
-    const { profile, prefix, seed, shard, shards, preloaded } = this.config;
-    const keyspace = keyspaceOf(profile, prefix, seed);
-    if (preloaded === undefined) await preload(this.client, this.clock, keyspace, this.ledger, shard, shards);
-    else adoptPreload(preloaded, this.ledger);
+    const { profile, seed, shard, shards, preloaded } = this.config;
+    if (preloaded === undefined) await preload(this.client, this.context, this.config);
+    else adoptPreload(preloaded, this.context.ledger);
     // Before the start, because planning a large rollout takes seconds.
     this.plan = shardOfPlan(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);
-    const pacer = await startPacer(this.clock);
+    const pacer = await startPacer(clock);
     // `close` may have been called in the meantime, and an open pacer thread would keep the process alive.
     if (this.closed) pacer.close();
     this.pacer = pacer;
@@ -131,28 +126,23 @@ class LoadTask {
 
   /** Resolves when all operations are done. */
   async run(startMs: number, onSecond: (record: SecondRecord) => void): Promise<void> {
-    const { profile, prefix, seed, mayCompact = false, mostInFlight = Infinity } = this.config;
-    const context = { keyspace: keyspaceOf(profile, prefix, seed), ledger: this.ledger, mayCompact };
-    const plan = this.plan!;
+    const { profile, mostInFlight = Infinity } = this.config;
     this.recorder = new Recorder(startMs, phaseEndsMs(profile), (record) => {
-      this.ledger.forgetExpired(this.clock.nowMs());
+      this.context.ledger.forgetExpired(clock.nowMs());
       onSecond(record);
     });
     this.cpuBefore = process.cpuUsage();
     this.driver = new Driver({
-      clock: this.clock,
+      clock,
       client: this.client,
       pacer: this.pacer!,
       recorder: this.recorder,
-      ledger: this.ledger,
+      ledger: this.context.ledger,
       revisions: this.revisions,
-      models: profile.sources.map((source) => modelOf(source, context)),
+      models: profile.sources.map((source) => modelOf(source, this.context)),
       sourceNames: profile.sources.map((source) => source.name),
-      nextOperation: () => plan.next(),
-      closed: plan.closed,
-      levels: plan.levels,
+      plan: this.plan!,
       startMs,
-      durationMs: plan.durationMs,
       mostInFlight,
     });
     await this.driver.run();
@@ -172,7 +162,7 @@ class LoadTask {
       errorTexts: this.recorder?.errorTexts ?? {},
       scheduleLag: this.recorder?.scheduleLag() ?? [],
       loopDelay: this.pacer?.loopDelay() ?? new Uint32Array(0),
-      ledger: (isInterim ? newLedger() : this.ledger).report(),
+      ledger: (isInterim ? newLedger() : this.context.ledger).report(),
       regressions: this.revisions.regressions,
       violations: this.revisions.violations,
       cpuUs: cpu.user + cpu.system,
@@ -200,15 +190,8 @@ function adoptPreload(preloaded: LedgerReport, ledger: Ledger): void {
 const PRELOAD_CONCURRENCY = 64;
 
 /** Creates this shard's part of the objects that must exist before the load starts. */
-async function preload(
-  client: LoadClient,
-  clock: Clock,
-  keyspace: Keyspace,
-  ledger: Ledger,
-  shard: number,
-  shards: number,
-): Promise<void> {
-  const context: ModelContext = { keyspace, ledger, mayCompact: false };
+async function preload(client: LoadClient, context: ModelContext, { shard, shards }: LoadTaskConfig): Promise<void> {
+  const { keyspace, ledger } = context;
   const operation = { atMs: 0, source: 0, sequence: 0, chance: 0 };
   const subjects = keyspace.objects.flatMap((space) =>
     Array.from({ length: space.kind.preload }, (_, object) => object)

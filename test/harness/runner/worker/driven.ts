@@ -70,11 +70,8 @@ export function drive(profile: Profile, time: ManualTime, client: LoadClient, mo
     revisions: new RevisionChecker(),
     models: profile.sources.map((source) => modelOf(source, context)),
     sourceNames: profile.sources.map(({ name }) => name),
-    nextOperation: () => plan.next(),
-    closed: plan.closed,
-    levels: plan.levels,
+    plan,
     startMs: 0,
-    durationMs: plan.durationMs,
     mostInFlight,
   });
   let done = false;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NO_REPLY } from '../../../../src/harness/runner/client/messages.ts';
 import type { Store } from '../../workload/store.ts';
-import { DueHeap } from '../../../../src/harness/runner/worker/driver.ts';
+import { DueHeap } from '../../../../src/harness/workload/control-loop.ts';
 import { entriesOf } from '../../../../src/harness/workload/index.ts';
 import { constant, PODS, profileOf } from '../../workload/profiles.ts';
 import { ManualTime, drive, getsAt, server } from './driven.ts';
