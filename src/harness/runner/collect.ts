@@ -1,7 +1,7 @@
 /** Combines what the generator processes counted: by class, phase and second, and as live progress. */
 import { type Histogram, latencyFrom, newHistogram } from '../results/histogram.ts';
 import type { Latency, OperationStats, Operations, Phase } from '../results/run/index.ts';
-import { measuredMs, type Profile } from '../workload/index.ts';
+import { measuredMs, type Profile, timedPhases } from '../workload/index.ts';
 import type { ClassRecord, SecondRecord, SparseCounts } from './worker/recorder.ts';
 import { sum } from '../results/stats/index.ts';
 
@@ -19,8 +19,7 @@ export interface Collected {
 export function collectClasses(records: readonly ClassRecord[], profile: Profile, measuredS: number): Collected {
   const warmupPhases = profile.warmup > 0 ? 1 : 0;
   const measured = records.filter((record) => record.phase >= warmupPhases);
-  let startMs = profile.warmup;
-  const phases = profile.phases.map((phase, index): Phase => {
+  const phases = timedPhases(profile).map(({ startMs, ...phase }, index): Phase => {
     const inPhase = measured.filter((record) => record.phase === index + warmupPhases);
     const startS = startMs / 1_000;
     const leftS = measuredS - (startMs - profile.warmup) / 1_000;
@@ -28,7 +27,6 @@ export function collectClasses(records: readonly ClassRecord[], profile: Profile
     const lastedS = index === profile.phases.length - 1 ? leftS : Math.min(plannedS, leftS);
     // A phase that never started keeps its planned duration.
     const durationS = lastedS > 0 ? lastedS : plannedS;
-    startMs += phase.duration;
     const total = statsOf(inPhase, durationS);
     return {
       name: phase.name,
@@ -105,8 +103,7 @@ export function progressAt(
 
 function phaseAt(profile: Profile, atMs: number): string {
   if (atMs < profile.warmup) return 'warm-up';
-  let endMs = profile.warmup;
-  return profile.phases.find((phase) => (endMs += phase.duration) > atMs)?.name ?? 'tail';
+  return timedPhases(profile).find(({ endMs }) => endMs > atMs)?.name ?? 'tail';
 }
 
 export function addCounts(histogram: Histogram, counts: SparseCounts): Histogram {

@@ -7,7 +7,7 @@ import { connectControl, type ControlClient } from '../cluster/control/index.ts'
 import type { Member, Target } from '../cluster/index.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
 import { formatBytes } from '../results/run/index.ts';
-import { dryRun, measuredMs, type Profile } from '../workload/index.ts';
+import { dryRun, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { leaderOf } from './actions.ts';
 import { fillDatabase } from './fill.ts';
@@ -48,8 +48,8 @@ const SMALL_PRELOAD_OBJECTS = 1_000;
 /** Assumed: gives requests to compare even if a compaction ends at once. */
 const LEAST_COMPACTION_LOAD_MS = 100;
 
-export function hasLargePreload({ objects }: Profile): boolean {
-  return sum(Object.values(objects), ({ preload }) => preload) > SMALL_PRELOAD_OBJECTS;
+export function hasLargePreload(profile: Profile): boolean {
+  return preloadedObjects(profile) > SMALL_PRELOAD_OBJECTS;
 }
 
 export function compacts({ actions }: Profile): boolean {

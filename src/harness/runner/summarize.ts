@@ -16,7 +16,7 @@ import {
   type MeasuredRun,
 } from '../results/run/index.ts';
 import { shareOfTime, steadyState, sum } from '../results/stats/index.ts';
-import { measuredMs, type Profile } from '../workload/index.ts';
+import { measuredMs, type Profile, timedPhases } from '../workload/index.ts';
 import { collectClasses, latencyOfCounts } from './collect.ts';
 import { CONNECT_DEFAULTS } from './generators.ts';
 import { withoutJobs } from './measured-pace.ts';
@@ -241,14 +241,7 @@ function totalOf(points: readonly SeriesPoint[]): NonNullable<NonNullable<Run['s
 }
 
 function longestHold(profile: Profile): { name: string; startS: number; endS: number } | undefined {
-  let startMs = profile.warmup;
-  let longest: { name: string; startS: number; endS: number } | undefined;
-  for (const phase of profile.phases) {
-    const endMs = startMs + phase.duration;
-    const span = { name: phase.name, startS: startMs / 1_000, endS: endMs / 1_000 };
-    const length = longest === undefined ? 0 : longest.endS - longest.startS;
-    if (phase.kind === 'hold' && phase.level > 0 && phase.duration / 1_000 > length) longest = span;
-    startMs = endMs;
-  }
-  return longest;
+  const holds = timedPhases(profile).filter((phase) => phase.kind === 'hold' && phase.level > 0);
+  const [longest] = holds.toSorted((a, b) => b.duration - a.duration);
+  return longest && { name: longest.name, startS: longest.startMs / 1_000, endS: longest.endMs / 1_000 };
 }

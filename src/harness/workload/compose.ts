@@ -4,7 +4,7 @@ import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { PODS_PER_NODE } from './kubernetes.ts';
 import { hasRounds, type Source, recordOf } from './models.ts';
 import type { Profile, WatchGroup } from './profile.ts';
-import type { Arrivals, ObjectKind } from './schema.ts';
+import { type Arrivals, endsOf, type ObjectKind, type Phase } from './schema.ts';
 import { shortenJobs } from './shorten-jobs.ts';
 import { mapDefined } from '../../common/base/defined.ts';
 
@@ -188,6 +188,16 @@ export function measuredMs(profile: Profile): number {
   return profile.phases.reduce((sum, phase) => sum + phase.duration, 0);
 }
 
+/** Each phase with its time, counted from the start of the warm-up. */
+export function timedPhases({ warmup, phases }: Profile): (Phase & { startMs: number; endMs: number })[] {
+  let atMs = warmup;
+  return phases.map((phase) => ({ ...phase, startMs: atMs, endMs: (atMs += phase.duration) }));
+}
+
+export function preloadedObjects({ objects }: Profile): number {
+  return Object.values(objects).reduce((total, { preload }) => total + preload, 0);
+}
+
 function scaleSource(source: Source, factor: number): Source {
   return { ...source, arrivals: scaleArrivals(source.arrivals, factor) } as Source;
 }
@@ -295,7 +305,7 @@ function checkProfile(profile: Profile): void {
       );
     }
     // What is older than the preload may be compacted, or belong to somebody else.
-    const preloaded = Object.values(profile.objects).reduce((total, { preload }) => total + preload, 0);
+    const preloaded = preloadedObjects(profile);
     if ((watch.behind ?? 0) > preloaded) {
       throw new MistakeError(
         path.with(-1, 'behind'),
@@ -309,11 +319,7 @@ const MOST_PER_S = INPUT_LIMITS.rate.most;
 
 /** Throws UsageError for rates that no generator can send. Even planning such a load would take too long. */
 function checkRates(profile: Profile): void {
-  const highest = Math.max(
-    ...profile.phases.map((phase) =>
-      'level' in phase ? phase.level : 'to' in phase ? Math.max(phase.from, phase.to) : 0,
-    ),
-  );
+  const highest = Math.max(...profile.phases.map(endsOf).flatMap(({ from, to }) => [from, to]));
   for (const { name, arrivals, pace } of profile.sources) {
     if (!('rate' in arrivals) || arrivals.rate === undefined) continue;
     const perS = arrivals.rate * (pace === 'steady' ? 1 : highest);

@@ -1,6 +1,6 @@
 /** What a run would send, for --dry-run. */
 import { z } from 'zod';
-import { fitProfile, measuredMs } from './compose.ts';
+import { fitProfile, measuredMs, preloadedObjects } from './compose.ts';
 import { asPods } from './jobs-model.ts';
 import { type Keyspace, keyspaceOf } from './keyspace.ts';
 import { recordOf, type Source } from './models.ts';
@@ -47,10 +47,8 @@ const MOST_SAMPLED = 60_000;
 export function dryRun(options: DryRunOptions): DryRun {
   const profile = fitProfile(options.profile, options);
   const keyspace = keyspaceOf(profile, '/dry-run', options.seed);
-  let preloadedKeys = 0;
   let preloadedBytes = 0;
   for (const { kind, values } of keyspace.objects) {
-    preloadedKeys += kind.preload;
     const sampled = Math.min(kind.preload, MOST_SAMPLED);
     let bytes = 0;
     for (let object = 0; object < sampled; object++) bytes += values.sizeOf(object, 0);
@@ -61,7 +59,7 @@ export function dryRun(options: DryRunOptions): DryRun {
   return {
     profile: profile.name,
     durationS: (profile.warmup + measuredMs(profile)) / 1_000,
-    preloadedKeys,
+    preloadedKeys: preloadedObjects(profile),
     preloadedBytes,
     watches: profile.watches.reduce((sum, watch) => sum + watch.count, 0),
     classes: [...classes].sort(),

@@ -8,7 +8,7 @@
  */
 export { KeyAudit, MOST_VIOLATION_LINES } from './audit.ts';
 export type { FoundKey } from './audit.ts';
-export { composeProfile, fitProfile, measuredMs, scalesBy } from './compose.ts';
+export { composeProfile, fitProfile, measuredMs, preloadedObjects, scalesBy, timedPhases } from './compose.ts';
 export type { ClusterSize } from './compose.ts';
 export { RevisionChecker, WatchChecker } from './consistency.ts';
 export type { WatchedEvent } from './consistency.ts';

@@ -8,7 +8,7 @@ import { hashText } from './keyspace.ts';
 import { NO_OBJECT, type Operation, type Starts } from './model.ts';
 import { hasRounds, type Source, recordOf } from './models.ts';
 import type { Profile } from './profile.ts';
-import type { Arrivals, Phase } from './schema.ts';
+import { type Arrivals, endsOf, type Phase } from './schema.ts';
 import { mix } from './value.ts';
 
 /** A closed loop: each client starts its next operation when the previous one is done. */
@@ -271,18 +271,6 @@ export function levelsOf(warmupMs: number, phases: readonly Phase[]): Levels {
 /** Level 1 all the time. */
 export function steadyLevels(durationMs: number): Levels {
   return levelsFrom([{ durationMs, from: 1, to: 1 }]);
-}
-
-function endsOf(phase: Phase): { from: number; to: number } {
-  switch (phase.kind) {
-    case 'hold':
-    case 'burst':
-      return { from: phase.level, to: phase.level };
-    case 'ramp':
-      return { from: phase.from, to: phase.to };
-    case 'pause':
-      return { from: 0, to: 0 };
-  }
 }
 
 function levelsFrom(spans: readonly { durationMs: number; from: number; to: number }[]): Levels {

@@ -33,6 +33,18 @@ export const PhaseSchema = z.discriminatedUnion('kind', [
 ]);
 export type Phase = z.infer<typeof PhaseSchema>;
 
+export function endsOf(phase: Phase): { from: number; to: number } {
+  switch (phase.kind) {
+    case 'hold':
+    case 'burst':
+      return { from: phase.level, to: phase.level };
+    case 'ramp':
+      return { from: phase.from, to: phase.to };
+    case 'pause':
+      return { from: 0, to: 0 };
+  }
+}
+
 /** When operations start. All kinds except `closed` are open loops: the schedule does not wait for answers. */
 export const ArrivalsSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('constant'), rate: RateSchema }),

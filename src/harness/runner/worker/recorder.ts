@@ -3,7 +3,7 @@
  * which it should have been sent, so that an overload counts against the phase that caused it. It belongs to the second in
  * which its answer arrived.
  */
-import type { Profile } from '../../workload/index.ts';
+import { type Profile, timedPhases } from '../../workload/index.ts';
 import type { LoadError } from '../client/index.ts';
 
 /** Requests of one class in one phase, as the generator sends them to the runner. */
@@ -202,10 +202,8 @@ function newPhaseCounts(phase: number, name: string): PhaseCounts {
 
 /** When each phase ends, counted from the start of the profile. A warm-up is the first phase. */
 export function phaseEndsMs(profile: Profile): number[] {
-  let endMs = profile.warmup;
-  const ends = profile.warmup > 0 ? [endMs] : [];
-  for (const phase of profile.phases) ends.push((endMs += phase.duration));
-  return ends;
+  const ends = timedPhases(profile).map(({ endMs }) => endMs);
+  return profile.warmup > 0 ? [profile.warmup, ...ends] : ends;
 }
 
 /*
