@@ -62,7 +62,6 @@ function grantInto(slot: LeaseSlot): Script {
 export const compactModel = clusterModel({
   name: 'compact',
   summary: 'Compacts the history as kube-apiserver does.',
-  fields: {},
   start: (_source, context) => {
     const key = `${context.keyspace.prefix}/compact_rev_key`;
     let version = 0;
@@ -95,14 +94,12 @@ function takeTurnCall(key: string, version: number, revision: number): Call {
 export const statusModel = clusterModel({
   name: 'status',
   summary: 'Reads the status of a member, as kube-apiserver does to report the database size.',
-  fields: {},
   start: () => () => once({ class: 'status', method: 'status', request: {} }),
 });
 
 export const healthModel = clusterModel({
   name: 'health',
   summary: 'Reads one key, as the health check of kube-apiserver does.',
-  fields: {},
   start: (_source, { keyspace }) => {
     const key = `${keyspace.prefix}/health`;
     return () => once({ class: 'health', method: 'range', request: { key } });

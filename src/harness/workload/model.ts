@@ -252,25 +252,9 @@ function objectSourceSchema<Name extends string, Fields extends Shape>(name: Nam
     .describe(summary);
 }
 
-function clusterSourceSchema<Name extends string, Fields extends Shape>(name: Name, summary: string, fields: Fields) {
-  return z
-    .strictObject({
-      model: z.literal(name),
-      name: NameSchema,
-      arrivals: ArrivalsSchema,
-      pace,
-      per: PerSchema,
-      ...fields,
-    })
-    .describe(summary);
-}
-
 /** A source that uses an object model with these fields. */
 export type ObjectSource<Name extends string, Fields extends Shape> = z.infer<
   ReturnType<typeof objectSourceSchema<Name, Fields>>
->;
-type ClusterSource<Name extends string, Fields extends Shape> = z.infer<
-  ReturnType<typeof clusterSourceSchema<Name, Fields>>
 >;
 
 /** Defines a model that works on a kind of object. `picks` says which object each operation gets. */
@@ -329,12 +313,7 @@ export function roundModel<const Name extends string, Fields extends Shape>(
 }
 
 /** Defines a model whose requests concern the whole cluster. */
-export function clusterModel<const Name extends string, Fields extends Shape>(
-  record: ModelRecord<Name, Fields, ClusterSource<Name, Fields>>,
-) {
-  return {
-    ...record,
-    picks: (): ObjectPicker => NO_OBJECT,
-    schema: clusterSourceSchema(record.name, record.summary, record.fields),
-  };
+export function clusterModel<const Name extends string>(record: Omit<ModelRecord<Name, never, unknown>, 'fields'>) {
+  const schema = objectSourceSchema(record.name, record.summary, {}).omit({ object: true }).describe(record.summary);
+  return { ...record, picks: (): ObjectPicker => NO_OBJECT, schema };
 }

@@ -5,15 +5,15 @@ const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 /** Three significant digits below 1,000; above, a whole number with thousands separators. */
 export function formatNumber(value: number): string {
   const size = Math.abs(value);
-  if (size >= 999.5) return groupThousands(Math.round(value));
+  if (size >= 999.5) return formatCount(value);
   if (size === 0) return '0';
   const decimals = Math.max(0, Math.min(3, 2 - Math.floor(Math.log10(size))));
-  return trimZeros(value.toFixed(decimals));
+  return String(Number(value.toFixed(decimals)));
 }
 
 /** A whole number with all its digits. */
 export function formatCount(value: number): string {
-  return groupThousands(Math.round(value));
+  return String(Math.round(value)).replace(/\B(?=(\d{3})+(?!\d))/g, ',');
 }
 
 /** `1 key`, `2,000 keys`. */
@@ -66,14 +66,6 @@ export function clauseOf(sentence: string): string {
 export function formatQuantity(value: number, unit = ''): string {
   const format = { ms: formatMs, s: formatSeconds, bytes: formatBytes, '/s': formatRate, '': formatNumber };
   return Object.hasOwn(format, unit) ? format[unit as keyof typeof format](value) : `${formatNumber(value)} ${unit}`;
-}
-
-function groupThousands(whole: number): string {
-  return String(whole).replace(/\B(?=(\d{3})+(?!\d))/g, ',');
-}
-
-function trimZeros(decimal: string): string {
-  return decimal.includes('.') ? decimal.replace(/\.?0+$/, '') : decimal;
 }
 
 /** If rounding makes a figure equal to its limit, the text says on which side it is. */

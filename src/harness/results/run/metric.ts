@@ -12,9 +12,9 @@ export function figureAt(run: Figures, path: string): number | undefined {
   const names = namesOf(run, path);
   const last = names.at(-1);
   if (last === 'errorShare' || last === 'completedShare') {
-    const stats = walk(run, names.slice(0, -1));
-    const part = numberIn(stats, last === 'errorShare' ? 'errors' : 'completed');
-    const scheduled = numberIn(stats, 'scheduled');
+    const beside = (name: string): number | undefined => figureAt(run, names.with(-1, name).join('.'));
+    const part = beside(last === 'errorShare' ? 'errors' : 'completed');
+    const scheduled = beside('scheduled');
     return part === undefined || scheduled === undefined || scheduled === 0 ? undefined : part / scheduled;
   }
   // A figure of the disk is that of the worst member.
@@ -39,9 +39,4 @@ function walk(from: unknown, names: readonly string[]): unknown {
     value = (value as Readonly<Record<string, unknown>>)[name];
   }
   return value;
-}
-
-function numberIn(value: unknown, name: string): number | undefined {
-  const found = walk(value, [name]);
-  return typeof found === 'number' ? found : undefined;
 }
