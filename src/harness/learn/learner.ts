@@ -4,6 +4,7 @@
  */
 import type { Random } from '../../common/base/random.ts';
 import type { Observed } from '../capacity/index.ts';
+import { largest, smallest } from '../results/stats/index.ts';
 import { neutralNames } from './neutral-names.ts';
 
 export type Change = 'create' | 'update' | 'delete';
@@ -237,7 +238,7 @@ function sizeOf(lengths: readonly number[], meanBytes: number | undefined): stri
 function dispersionOf({ slots }: Written): number {
   if (slots.size === 0) return 0;
   const used = [...slots.keys()];
-  const length = Math.max(...used) - Math.min(...used) + 1;
+  const length = largest(used) - smallest(used) + 1;
   const sum = [...slots.values()].reduce((total, count) => total + count, 0);
   const mean = sum / length;
   const squares = [...slots.values()].reduce((total, count) => total + (count - mean) ** 2, 0);

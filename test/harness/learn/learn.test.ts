@@ -49,6 +49,20 @@ describe('a learned profile', () => {
     }
   });
 
+  it('can come from eight hours of steady writes', () => {
+    const learned = learner();
+    const durationS = 8 * 3_600;
+    for (let atMs = 0; atMs < durationS * 1_000; atMs += 100) learned.add('leases', 'update', 500, false, atMs);
+    const data = learned.profile({
+      name: 'a',
+      durationS,
+      observed: observed({ leases: 100 }),
+      reads: [],
+      rangesPerS: 0,
+    });
+    expect(parseProfile(data, 'a').sources[0]!.arrivals).toEqual({ kind: 'constant', rate: 10 });
+  });
+
   it('names only the kinds of Kubernetes, and keeps the others apart', () => {
     const kinds = observed({
       pods: 1,
