@@ -7,14 +7,15 @@ import { connectControl, type ControlClient } from '../cluster/control/index.ts'
 import type { Member, Target } from '../cluster/index.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
 import { formatBytes } from '../results/run/index.ts';
-import { dryRun, measuredMs, type Profile } from '../workload/index.ts';
+import { dryRun, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { leaderOf } from './actions.ts';
 import { fillDatabase } from './fill.ts';
 import { finalAudit } from './final-audit.ts';
+import type { Reports } from './generators.ts';
 import { assertSafe, cleanUp, compactHistory, prefixOfRun } from './safety.ts';
 import { countersOf, useBetween, type ServerUse } from './slice-counters.ts';
-import type { SliceKeys, SliceLoads, SliceReports } from './slice-loads.ts';
+import type { SliceKeys, SliceLoads } from './slice-loads.ts';
 import { requestsOf, type SliceRequests } from './slice-requests.ts';
 import { auditWatches } from './watches.ts';
 
@@ -47,8 +48,8 @@ const SMALL_PRELOAD_OBJECTS = 1_000;
 /** Assumed: gives requests to compare even if a compaction ends at once. */
 const LEAST_COMPACTION_LOAD_MS = 100;
 
-export function hasLargePreload({ objects }: Profile): boolean {
-  return sum(Object.values(objects), ({ preload }) => preload) > SMALL_PRELOAD_OBJECTS;
+export function hasLargePreload(profile: Profile): boolean {
+  return preloadedObjects(profile) > SMALL_PRELOAD_OBJECTS;
 }
 
 export function compacts({ actions }: Profile): boolean {
@@ -217,7 +218,7 @@ export class SliceTarget {
   }
 
   /** The keys of a large preload are read back only after its first slice. */
-  private async audit(profile: Profile, reports: SliceReports, clock: Clock): Promise<readonly string[]> {
+  private async audit(profile: Profile, reports: Reports, clock: Clock): Promise<readonly string[]> {
     const { keyspace, loads, watches } = reports;
     if (this.audited.has(profile.objects)) {
       const ledgers = loads.map(({ ledger }) => ledger);

@@ -63,7 +63,7 @@ const answers = [];
 const client = {
   call(_request, _connection, _nowMs, caller) {
     requests++;
-    const reply = { revision: ++revision, succeeded: true, modRevision: 0, kvs: 0, count: 0, more: false, lastKey: '', leaseId: 0n, ttlS: 0 }; // prettier-ignore
+    const reply = { revision: ++revision, succeeded: true, modRevision: 0, kvs: 0, more: false, lastKey: '', leaseId: 0n, ttlS: 0 }; // prettier-ignore
     answers.push(() => caller.answered(undefined, reply));
   },
 };
@@ -86,11 +86,8 @@ const driver = new Driver({
   revisions: new RevisionChecker(),
   models: profile.sources.map((source) => modelOf(source, { keyspace, ledger, mayCompact: false })),
   sourceNames: profile.sources.map(({ name }) => name),
-  nextOperation: () => plan.next(),
-  closed: [],
-  levelAt: () => 1,
+  plan,
   startMs: 0,
-  durationMs: plan.durationMs,
   mostInFlight: Infinity,
 });
 let done = false;
