@@ -1,5 +1,5 @@
 /**
- * Joins the compiled files, so that commands and members start faster: one file for the command line, and one for each thread of
+ * Joins the compiled files, so that commands and members start faster: one file each for the command line, a load generator and every thread of
  * the server. `src/setup.mjs` runs it after a change. If the result is missing or older than the compiled files, those are used.
  */
 import { rmSync } from 'node:fs';
@@ -29,19 +29,17 @@ const lmdbFromItsPackage = {
 };
 
 rmSync(at('bundle'), { recursive: true, force: true });
-const commandLine = await rolldown({
-  input: at('harness/cli/own-process.js'),
-  platform: 'node',
-  // yargs finds files relative to its own. The others are loaded only when needed.
-  external: ['yargs', 'vega', 'vega-lite', 'undici', 'yauzl'],
-  checks: { eval: false },
-});
-// Not minified, so that the stack traces of --debug can be read.
-await commandLine.write({
-  file: at('bundle/harness/own-process.js'),
-  codeSplitting: false,
-  comments: { jsdoc: false },
-});
+for (const program of ['harness/cli/own-process.js', 'harness/runner/worker/load-process.js']) {
+  const build = await rolldown({
+    input: at(program),
+    platform: 'node',
+    // yargs finds files relative to its own. The others are loaded only when needed.
+    external: ['yargs', 'vega', 'vega-lite', 'undici', 'yauzl'],
+    checks: { eval: false },
+  });
+  // Not minified, so that the stack traces of --debug can be read.
+  await build.write({ dir: at('bundle/harness'), codeSplitting: false, comments: { jsdoc: false } });
+}
 
 for (const thread of THREADS) {
   const isScript = SCRIPTS.has(thread);

@@ -4,7 +4,7 @@ import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
 import type { ByteString } from '../../../common/base/bytes.ts';
 import { OperationError } from '../../../common/base/errors.ts';
-import { compiledEntry } from '../../../common/platform/process.ts';
+import { bundledEntry } from '../../../common/platform/bundled.ts';
 import type { LedgerReport, Profile } from '../../workload/index.ts';
 import type { ConnectOptions } from '../client/index.ts';
 import type { ClassRecord, SecondRecord, SparseCounts } from './recorder.ts';
@@ -150,7 +150,7 @@ export const LOAD_PROCESS = 'load-process';
 export const startGeneratorHere: StartGenerator = ({ onMessage, onExit }) => {
   const [entry, execArgv] = isSea()
     ? [LOAD_PROCESS, []]
-    : [fileURLToPath(compiledEntry('harness/runner/worker/load-process.js')), GENERATOR_FLAGS];
+    : [fileURLToPath(bundledEntry('harness/runner/worker/load-process.js')), GENERATOR_FLAGS];
   const child = fork(entry, [], {
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
