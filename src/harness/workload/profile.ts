@@ -13,7 +13,7 @@ const PROFILE_SCHEMA_VERSION = 1;
 const WatchSchema = z.strictObject({
   name: NameSchema,
   object: NameSchema,
-  count: PositiveSchema,
+  count: PositiveSchema.default(1),
   /** `all`: each watches the whole resource, as a watch cache does. `one`: each watches one key, as a kubelet does. */
   scope: z.enum(['all', 'one']).default('all'),
   /** False: a client watches objects that kube-apiserver does not cache, such as events. */

@@ -37,7 +37,8 @@ export const listModel = objectModel({
   name: 'list',
   summary: 'Lists a resource from etcd in pages of `page` objects; 0 requests everything at once.',
   fields: {
-    page: CountSchema,
+    /** Source: the page size of kubectl and of client-go's pager. */
+    page: CountSchema.default(500),
     /** Lists at a revision that is read before, as kube-apiserver does to compare its cache with etcd. */
     exact: z.boolean().default(false),
   },
