@@ -93,7 +93,7 @@ export function summarize(measured: Measured): RunParts {
       : judgeSteadyState(series, profile),
     phases,
     ...(audit === undefined ? {} : { audit }),
-    warnings: [...warningsOf(measured), ...withoutJobs(profile)],
+    warnings: [...warningsOf(measured), ...overtakenWatches(watched), ...withoutJobs(profile)],
     events: log.events(),
     ...(stalls.length > 0 && { stalls }),
     samples: log.samples(),
@@ -124,6 +124,12 @@ function warningsOf({ target, loads, audit, log, stopReason, isUnfinished = fals
     ...(target.kind === 'endpoints' && unseen.length > 0 ? [{ code: 'no-metrics', text: noMetrics }] : []),
     ...(log.omittedEvents > 0 ? [{ code: 'events-omitted', text: omitted }] : []),
   ];
+}
+
+function overtakenWatches(watches: WatchReport['watches']): RunParts['warnings'] {
+  const overtaken = watches.filter(({ isOvertaken }) => isOvertaken).length;
+  const text = `a compaction ended ${overtaken} of the watches that lag, so the audit could not check that they got every event`;
+  return overtaken === 0 ? [] : [{ code: 'watch-overtaken', text }];
 }
 
 function generatorStats(measured: Measured, elapsedS: number, total: Run['total']): GeneratorStats {

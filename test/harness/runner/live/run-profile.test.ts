@@ -1,15 +1,16 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { UsageError } from '../../../../src/common/base/errors.ts';
 import { loadProfile, warmUp, type RunParts, type RunProfileOptions } from '../../../../src/harness/runner/index.ts';
+import { Generators } from '../../../../src/harness/runner/generators.ts';
 import { runTrial } from '../../../../src/harness/runner/knee.ts';
 import { runProfile } from '../../../../src/harness/runner/run-profile.ts';
 import { compactHistory } from '../../../../src/harness/runner/safety.ts';
 import { connectControl, type ControlClient } from '../../../../src/harness/cluster/control/index.ts';
 import { startTarget, type Target } from '../../../../src/harness/cluster/index.ts';
-import type { Profile } from '../../../../src/harness/workload/index.ts';
+import { composeProfile, parseProfile, type Profile } from '../../../../src/harness/workload/index.ts';
 import { RunSchema } from '../../../../src/harness/results/run/run.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { describeWithPeers, peerPath } from '../../../support/peers.ts';
@@ -18,6 +19,19 @@ import { CLEAN_AUDIT } from '../../../support/run-builder.ts';
 const clock = realClock();
 const PREFIX = '/etcdmark/';
 const PREFIX_END = '/etcdmark0';
+
+function fewPods(more: object): Profile {
+  const arrivals = { kind: 'constant', rate: '20/s' };
+  const written = {
+    schemaVersion: 1,
+    name: 'few-pods',
+    description: 'Updates and lists of four pods',
+    phases: [{ name: 'load', kind: 'hold', duration: '1s' }],
+    objects: { pod: { resource: 'pods', count: 4, preload: 4, size: '1KiB' } },
+    sources: ['update', 'list'].map((model) => ({ name: model, model, object: 'pod', arrivals })),
+  };
+  return composeProfile(parseProfile({ ...written, ...more }, 'few-pods'), () => undefined);
+}
 
 describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
   let root: string;
@@ -94,6 +108,24 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
     expect(parts.samples.length).toBeGreaterThan(1);
     // The result is valid as part of a Run document.
     expect(() => RunSchema.partial().parse(parts)).not.toThrow();
+  });
+
+  it('finds no fault when three generators write the same few objects', async () => {
+    const { audit } = await run('', { profile: fewPods({}), workers: 3 });
+    expect(audit).toEqual({ ...CLEAN_AUDIT, acknowledgedWrites: audit!.acknowledgedWrites });
+  });
+
+  it('says that it could not audit a watch whose history was compacted', async () => {
+    const profile = fewPods({ watches: [{ name: 'late', object: 'pod', behind: 3 }] });
+    const start = vi.spyOn(Generators.prototype, 'run').mockImplementation(async function (this: Generators, startMs) {
+      start.mockRestore();
+      await compactHistory(control);
+      return this.run(startMs);
+    });
+    const { audit, warnings } = await run('', { profile });
+    expect(audit?.violations).toEqual([]);
+    expect(warnings.map(({ code }) => code)).toEqual(['watch-overtaken']);
+    expect((await run('', { profile })).warnings).toEqual([]);
   });
 
   it('sends the same requests and writes the same keys with both clients', async () => {
