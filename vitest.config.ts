@@ -67,6 +67,8 @@ export default defineConfig(({ mode }) => ({
     hookTimeout: mode === 'install' ? 900_000 : 300_000,
     // Starting and warming up a member can take a minute on a busy machine. A test sets no shorter limit of its own.
     expect: { poll: { timeout: 200_000 } },
+    // Node.js would read these certificates at each of a thousand starts. Only an installation needs them, for the registry.
+    env: mode === 'short' || mode === 'long' ? { NODE_EXTRA_CA_CERTS: '' } : {},
     pool: 'forks',
     // Loading the modules anew for each file would take half of the time. So a test restores what it changes in its process, and a
     // file with `vi.mock` belongs to the long tests.
