@@ -12,10 +12,11 @@ import { compactHistory } from './safety.ts';
 
 const PREFIX = '/etcdmark/warm-up';
 /** Six seconds make members no faster. */
-const DURATION = '4s';
+const DURATION_S = 4;
 
 interface WarmUpOptions {
   readonly clock: Clock;
+  readonly warmUpS?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -23,9 +24,11 @@ interface WarmUpOptions {
  * Resolves when the members are warm and the keys of the warm-up are gone. It never rejects: the load that follows meets the same fault
  * and reports it. Returns what went wrong, for the log.
  */
-export async function warmUp(target: Target, { clock, signal }: WarmUpOptions): Promise<string | undefined> {
+export async function warmUp(target: Target, options: WarmUpOptions): Promise<string | undefined> {
+  const { clock, signal, warmUpS = DURATION_S } = options;
+  const profile = frequentRequests(warmUpS);
   try {
-    await runProfile({ profile: frequentRequests(), target, seed: 1, client: 'lean', prefix: PREFIX, clock, signal });
+    await runProfile({ profile, target, seed: 1, client: 'lean', prefix: PREFIX, clock, signal });
     // The history of a backup is for the compaction under load.
     if (target.snapshot === undefined) await withControl(target.connection, compactHistory);
     return undefined;
@@ -38,14 +41,14 @@ export async function warmUp(target: Target, { clock, signal }: WarmUpOptions): 
  * The most frequent requests of kube-apiserver. There are few clients, because members then do the same as later under a low load. With
  * more clients they would handle many requests at once, and V8 would optimize other code.
  */
-function frequentRequests(): Profile {
+function frequentRequests(durationS: number): Profile {
   const fewClients = { kind: 'closed', clients: 5 };
   const sometimes = { kind: 'constant', rate: '10/s' };
   const written = {
     schemaVersion: 1,
     name: 'warm-up',
     description: 'as many of the most frequent requests as the members can answer',
-    phases: [{ name: 'warm-up', kind: 'hold', duration: DURATION }],
+    phases: [{ name: 'warm-up', kind: 'hold', duration: `${durationS}s` }],
     objects: {
       manifest: { resource: 'deployments', count: 100, size: '2KiB' },
       pod: { resource: 'pods', size: '2KiB' },
