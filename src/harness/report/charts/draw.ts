@@ -25,38 +25,24 @@ export interface LegendEntry {
   readonly letter?: string;
 }
 
-/**
- * Colours of charts and the CSS variables that replace them in the finished SVG, so that one drawing fits the light, the
- * dark and the printed page.
- */
-const VARIABLES = {
-  text: '--ink-soft',
-  grid: '--line',
-  axis: '--line-strong',
-  accent: '--series-1',
-  second: '--series-2',
-  third: '--series-3',
-  fourth: '--series-4',
-  fifth: '--series-5',
-  sixth: '--series-6',
-  fail: '--fail',
-  shade: '--shade',
-  surface: '--surface',
-  ink: '--ink',
+/** CSS variables, so that one drawing fits the light, the dark and the printed page. */
+export const COLOUR = {
+  text: 'var(--ink-soft)',
+  grid: 'var(--line)',
+  axis: 'var(--line-strong)',
+  accent: 'var(--series-1)',
+  second: 'var(--series-2)',
+  third: 'var(--series-3)',
+  fourth: 'var(--series-4)',
+  fifth: 'var(--series-5)',
+  sixth: 'var(--series-6)',
+  fail: 'var(--fail)',
+  shade: 'var(--shade)',
+  surface: 'var(--surface)',
+  ink: 'var(--ink)',
 } as const;
 
-export type ColourName = keyof typeof VARIABLES;
-
-const NAMES = Object.keys(VARIABLES) as ColourName[];
-
-function placeholder(index: number): string {
-  return `#0f00${(0x10 + index).toString(16)}`;
-}
-
-/** Placeholder colours for the spec of a chart. */
-export const COLOUR = Object.fromEntries(NAMES.map((name, index) => [name, placeholder(index)])) as Readonly<
-  Record<ColourName, string>
->;
+export type ColourName = keyof typeof COLOUR;
 
 /** Styles of the lines of a chart. Dashes identify a line without colour. */
 export const SERIES: readonly { readonly colour: ColourName; readonly dash: readonly number[] }[] = [
@@ -67,18 +53,6 @@ export const SERIES: readonly { readonly colour: ColourName; readonly dash: read
   { colour: 'fifth', dash: [14, 5] },
   { colour: 'sixth', dash: [5, 2, 2, 2, 2, 2] },
 ];
-
-/** Replaces the placeholder colours by CSS variables. */
-function useCssVariables(svg: string): string {
-  return svg.replaceAll(/#0f00([0-9a-f]{2})/g, (whole, digits: string) => {
-    const name = NAMES[parseInt(digits, 16) - 0x10];
-    return name === undefined ? whole : `var(${VARIABLES[name]})`;
-  });
-}
-
-export function variableOf(colour: ColourName): string {
-  return `var(${VARIABLES[colour]})`;
-}
 
 /** For a large screen and for a phone. */
 export const WIDTHS = { wide: 912, narrow: 344 } as const;
@@ -144,5 +118,5 @@ function finish(svg: string, id: string, title: string, description: string): st
     .replaceAll(/<g>\s*<\/g>/g, '');
   const head = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="${size}" role="img" aria-labelledby="${id}-t ${id}-d">`;
   const name = `<title id="${id}-t">${escapeText(title)}</title><desc id="${id}-d">${escapeText(description)}</desc>`;
-  return `${head}${name}${useCssVariables(inner)}</svg>`;
+  return `${head}${name}${inner}</svg>`;
 }

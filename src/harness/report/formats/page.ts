@@ -4,7 +4,7 @@ import { projectText } from '../../../common/platform/process.ts';
 import { formatInstant } from '../../results/run/index.ts';
 import type { AnswerBlock, Block, Card, Cell, CheckRow, DataTable, Figure, Item, Mark, Section } from '../blocks.ts';
 import { itemOf, MARKS } from '../blocks.ts';
-import { type Chart, draw, type LegendEntry, variableOf } from '../charts/draw.ts';
+import { type Chart, COLOUR, draw, type LegendEntry } from '../charts/draw.ts';
 import { html, type Html, type HtmlValue, trusted } from '../html.ts';
 import { pasteable, printable, wordsOf } from './characters.ts';
 
@@ -258,7 +258,7 @@ async function chartHtml(chart: Chart, id: string): Promise<Html> {
 /** Shows dashes and letters too, so that a reader does not need the colour. */
 function swatch({ mark, colour, dash = [], letter }: LegendEntry): string {
   const open = '<svg class="swatch" viewBox="0 0 28 12" width="28" height="12" aria-hidden="true">';
-  const fill = variableOf(colour);
+  const fill = COLOUR[colour];
   switch (mark) {
     case 'line':
       return `${open}<path d="M1,6H27" fill="none" stroke="${fill}" stroke-width="2.5" stroke-dasharray="${dash.join(',')}"/></svg>`;
