@@ -155,7 +155,7 @@ describe('stretchesOf', () => {
     const stretches = stretchesOf(seconds, 30);
     expect(stretches.length).toBeLessThanOrEqual(30);
     expect(stretches.reduce((sum, one) => sum + one.countPerS * one.spanS, 0)).toBeCloseTo(100_000);
-    expect(stretches.reduce((sum, one) => sum + one.switches, 0)).toBe(1000);
+    expect(stretches.reduce((sum, one) => sum + (one.switches ?? 0), 0)).toBe(1000);
     expect(Math.max(...stretches.map((one) => one.p99))).toBe(14);
   });
 });

@@ -7,8 +7,8 @@ import { COLOUR, type LegendEntry, SERIES, type WidthName } from './draw.ts';
 export const LEAST_MS = 0.001;
 
 /** Round bounds (1, 2 or 5 times a power of ten) around positive values. */
-export function logDomain(values: readonly number[], always: readonly number[] = []): [number, number] {
-  const positive = [...values, ...always].filter((value) => value > 0);
+export function logDomain(values: readonly number[]): [number, number] {
+  const positive = values.filter((value) => value > 0);
   const low = positive.length === 0 ? 1 : Math.max(LEAST_MS, smallest(positive));
   const high = positive.length === 0 ? 10 : largest(positive, low);
   const domain: [number, number] = [roundDown(low), roundUp(high)];
@@ -117,7 +117,7 @@ export function timeX(spanS: number, width: WidthName, field = 't'): object {
 
 function timeAxis(spanS: number, ticks: number): object {
   const [unitS, unit] = spanS > 3 * 3_600 ? [3_600, 'h'] : spanS > 180 ? [60, 'min'] : [1, 's'];
-  const step = niceStep(spanS / ticks, unitS);
+  const step = unitS * roundUp(Math.max(1, spanS / ticks / unitS));
   const values: number[] = [];
   for (let t = 0; t <= spanS * 1.0001; t += step) values.push(t);
   return {
@@ -125,11 +125,6 @@ function timeAxis(spanS: number, ticks: number): object {
     labelFlush: true,
     labelExpr: `format(datum.value / ${unitS}, '~r') + ' ${unit}'`,
   };
-}
-
-function niceStep(rough: number, unit: number): number {
-  const magnitude = unit * 10 ** Math.floor(Math.log10(Math.max(1, rough / unit)));
-  return [1, 2, 5, 10].map((factor) => factor * magnitude).find((step) => step >= rough) ?? 10 * magnitude;
 }
 
 /** A circle for a rate that met the objective, a cross for one that did not. */

@@ -1,6 +1,6 @@
 import { filledBuckets, type Histogram, histogramFrom } from '../../results/histogram.ts';
 import { formatCount, formatMs, formatShare, isMeasured, type Latency } from '../../results/run/index.ts';
-import { LATE_COLOUR, latencyLines, LEAST_MS, linesLegend, logDomain, logX, scaled } from './axes.ts';
+import { LATE_COLOUR, latencyLines, linesLegend, logDomain, logX, scaled } from './axes.ts';
 import { type Chart, COLOUR, SERIES, type WidthName } from './draw.ts';
 
 const RANGES_PER_DECADE = 10;
@@ -16,10 +16,10 @@ export function fsyncChart(
   { title, calls }: { readonly title: string; readonly calls: string } = WAL,
 ): Chart | undefined {
   if (!isMeasured(latency) || latency.hdr === null) return undefined;
-  const bounds = rangeBounds(logDomain([Math.max(0.01, latency.min), latency.max], [budgetMs / 2, budgetMs * 2]));
+  const bounds = rangeBounds(logDomain([Math.max(0.01, latency.min), latency.max, budgetMs / 2, budgetMs * 2]));
   const domain: [number, number] = [bounds[0]!, bounds.at(-1)!];
   const counts = countsIn(histogramFrom(latency), bounds);
-  const cells = counts.map((count, i) => ({ low: bounds[i]!, high: bounds[i + 1]!, count, base: 0.5 }));
+  const cells = counts.map((count, i) => ({ low: bounds[i]!, high: bounds[i + 1]!, count }));
   const bars = cells.filter(({ count }) => count > 0);
   const late = cells.filter(({ low }) => low >= budgetMs * 0.999).reduce((sum, { count }) => sum + count, 0);
   const top = 10 ** Math.ceil(Math.log10(Math.max(10, ...counts)));
@@ -152,16 +152,13 @@ export function percentileChart(title: string, caption: string, given: readonly 
 
 function curve(series: string, latency: Latency): Point[] {
   const histogram = histogramFrom(latency);
-  const points: Point[] = [];
   const last = Math.log10(Math.max(10, histogram.totalCount));
-  for (let nines = 0; nines < last; nines += 0.05) points.push(pointAt(series, nines));
-  points.push(pointAt(series, last));
-  return points;
-
-  function pointAt(name: string, nines: number): Point {
+  const steps: number[] = [];
+  for (let nines = 0; nines < last; nines += 0.05) steps.push(nines);
+  return [...steps, last].map((nines) => {
     const us = histogram.getValueAtPercentile(100 * (1 - 10 ** -nines));
-    return { series: name, oneIn: 10 ** nines, ms: Math.max(LEAST_MS, Math.min(us / 1000, latency.max ?? Infinity)) };
-  }
+    return { series, oneIn: 10 ** nines, ms: Math.min(us / 1000, latency.max ?? Infinity) };
+  });
 }
 
 function percentileSpec(points: readonly Point[], labels: readonly string[], width: WidthName): object {

@@ -41,10 +41,7 @@ function spec(phases: readonly Phase[], budgetMs: number, width: WidthName): obj
       label: `${name} · ${formatMs(p99)}`,
     };
   });
-  const domain = logDomain(
-    rows.flatMap(({ low, high, p99 }) => [low, high, p99]),
-    [budgetMs],
-  );
+  const domain = logDomain([...rows.flatMap(({ low, high, p99 }) => [low, high, p99]), budgetMs]);
   const x = (field: string): object => logX(field, domain, width === 'wide' ? 12 : 5);
   // Names are above their rows, because a narrow screen has no room beside the plot.
   const y = {

@@ -8,20 +8,12 @@ import { grouped, LATENCY_LINES, MOST_POINTS, spanOf, TABLE_ROWS, type TimeMark,
 type Second = NonNullable<Probe['series']>[number];
 
 /** Several seconds of a probe in one. */
-interface Stretch {
-  readonly t: number;
-  readonly spanS: number;
-  readonly countPerS: number;
-  readonly p50: number;
-  readonly p99: number;
-  readonly max: number;
-  readonly switches: number;
-}
+type Stretch = Second & { readonly spanS: number; readonly countPerS: number };
 
 export function stretchesOf(seconds: readonly Second[], most: number): Stretch[] {
   return grouped(seconds, most, (t, spanS, group) => {
-    const { count, switches = 0, ...latencies } = combineSyncs(group);
-    return { t, spanS, countPerS: count / spanS, ...latencies, switches };
+    const syncs = combineSyncs(group);
+    return { ...syncs, t, spanS, countPerS: syncs.count / spanS };
   });
 }
 
@@ -41,11 +33,11 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
       return latencyLines({ labels: LATENCY_LINES, values, x: timeX(spanS, width), budgetMs });
     },
     table: stretchTable(seconds, ['Samples', 'p50', 'p99', 'Max', 'Segment switches'], (one) => [
-      formatCount(one.countPerS * one.spanS),
+      formatCount(one.count),
       formatMs(one.p50),
       formatMs(one.p99),
       formatMs(one.max),
-      one.switches === 0 ? '–' : formatCount(one.switches),
+      one.switches === undefined ? '–' : formatCount(one.switches),
     ]),
     description: `Latency over ${formatSeconds(spanS)} against a budget of ${formatMs(budgetMs)}; max ${formatMs(largest(seconds.map(({ max }) => max)))}.`,
   });

@@ -1,12 +1,11 @@
 import { combineLatencies, histogramFrom } from '../../results/histogram.ts';
-import { MOST_SERIES_POINTS } from '../../results/merged-series.ts';
+import { endOf, MOST_SERIES_POINTS } from '../../results/merged-series.ts';
 import {
   formatCount,
   formatMs,
   formatNumber,
   formatSeconds,
   isMeasured,
-  type Latency,
   type Run,
   type SeriesPoint,
 } from '../../results/run/index.ts';
@@ -38,14 +37,11 @@ import {
 import { sum } from '../../results/stats/index.ts';
 
 /** One or more seconds of a run. */
-export interface Slice {
-  readonly t: number;
+export interface Slice extends SeriesPoint {
   readonly spanS: number;
   readonly completedPerS: number;
   readonly errorsPerS: number;
   readonly skippedPerS: number;
-  readonly responseMs: Latency;
-  readonly warmup: boolean;
 }
 
 /** Divides a run into at most `most` slices of equal length. */
@@ -67,34 +63,25 @@ export function slicesOf(run: Run): Slices {
 function merged(series: readonly SeriesPoint[]): readonly SeriesPoint[] {
   if (series.length <= 2 * MOST_SERIES_POINTS) return series;
   const stepS = 2 ** Math.ceil(Math.log2(spanOf(series) / MOST_SERIES_POINTS));
-  return groupedBy(series, stepS, (t, spanS, points) => ({
-    t,
-    spanS,
-    completed: { all: sum(points, (point) => sum(Object.values(point.completed))) },
-    errors: sum(points, (point) => point.errors),
-    skipped: sum(points, (point) => point.skipped ?? 0),
-    responseMs: combineLatencies(points.map((point) => point.responseMs)),
-    warmup: points.every((point) => point.warmup === true),
-  }));
+  return groupedBy(series, stepS, slice);
 }
 
 function slice(t: number, spanS: number, points: readonly SeriesPoint[]): Slice {
-  const perS = (value: (point: SeriesPoint) => number): number => sum(points, (point) => value(point)) / spanS;
+  const completed = sum(points, (point) => sum(Object.values(point.completed)));
+  const errors = sum(points, (point) => point.errors);
+  const skipped = sum(points, (point) => point.skipped ?? 0);
   return {
     t,
     spanS,
-    completedPerS: perS((point) => Object.values(point.completed).reduce((sum, count) => sum + count, 0)),
-    errorsPerS: perS((point) => point.errors),
-    skippedPerS: perS((point) => point.skipped ?? 0),
+    completed: { all: completed },
+    errors,
+    skipped,
+    completedPerS: completed / spanS,
+    errorsPerS: errors / spanS,
+    skippedPerS: skipped / spanS,
     responseMs: combineLatencies(points.map((point) => point.responseMs)),
     warmup: points.every((point) => point.warmup === true),
   };
-}
-
-/** Undefined if the series has no warm-up. */
-function warmupEnd(all: readonly Slice[]): number | undefined {
-  const last = all.findLast((one) => one.warmup);
-  return last === undefined ? undefined : last.t + last.spanS;
 }
 
 /** Completed requests and errors per second, with the requested rate and the events of the run. */
@@ -168,11 +155,11 @@ function sliceTable(slices: Slices, columns: readonly string[], cells: (slice: S
 
 /** Shades the warm-up, which the totals do not include. */
 function warmupLayer(all: readonly Slice[]): object[] {
-  const end = warmupEnd(all);
-  if (end === undefined) return [];
+  const last = all.findLast((one) => one.warmup);
+  if (last === undefined) return [];
   return [
     {
-      data: { values: [{ from: 0, to: end }] },
+      data: { values: [{ from: 0, to: endOf(last) }] },
       mark: { type: 'rect', color: COLOUR.shade },
       encoding: { x: { field: 'from', type: 'quantitative' }, x2: { field: 'to' } },
     },

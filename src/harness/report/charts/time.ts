@@ -127,12 +127,7 @@ function letters(marks: readonly TimeMark[], nearS: number): TimeMark[][] {
 }
 
 /** Keeps one event for each pixel, so that a thousand slow syncs do not make a thousand shapes. */
-function distinct(events: readonly TimeMark[], spanS: number): readonly TimeMark[] {
-  const seen = new Set<number>();
-  return events.filter(({ t }) => {
-    const pixel = Math.round((800 * t) / spanS);
-    if (seen.has(pixel)) return false;
-    seen.add(pixel);
-    return true;
-  });
+function distinct(sorted: readonly TimeMark[], spanS: number): readonly TimeMark[] {
+  const pixels = sorted.map(({ t }) => Math.round((800 * t) / spanS));
+  return sorted.filter((_, i) => pixels[i] !== pixels[i - 1]);
 }
