@@ -96,6 +96,10 @@ export interface AnswerBlock {
   readonly next?: readonly string[];
 }
 
+/** As a format gets it: a list that was left out is empty. */
+export type Answer = AnswerBlock & Required<Pick<AnswerBlock, keyof typeof NO_LISTS>>;
+const NO_LISTS = { figures: [], checks: [], notes: [], next: [] };
+
 export interface Section {
   readonly title: string;
   readonly blocks: readonly Block[];
@@ -104,7 +108,7 @@ export interface Section {
 }
 
 export type Block = { readonly formats?: readonly Format[] } & (
-  | ({ readonly type: 'answer' } & AnswerBlock)
+  | ({ readonly type: 'answer' } & Answer)
   | ({ readonly type: 'section' } & Section)
   | ({ readonly type: 'table' } & DataTable)
   | { readonly type: 'paragraph' | 'note' | 'line'; readonly text: string }
@@ -126,7 +130,7 @@ export function flat(blocks: Blocks): Block[] {
   return 'type' in blocks ? [blocks] : blocks.flatMap(flat);
 }
 
-export const answer = (block: AnswerBlock): Blocks => ({ type: 'answer', ...block });
+export const answer = (block: AnswerBlock): Blocks => ({ type: 'answer', ...NO_LISTS, ...block });
 export const paragraph = (text = ''): Blocks => text !== '' && { type: 'paragraph', text };
 export const note = (text = ''): Blocks => text !== '' && { type: 'note', text };
 /** A terminal neither indents nor breaks it, so that a script can read it. */

@@ -5,20 +5,12 @@ export class Html {
   constructor(markup: string) {
     this.markup = markup;
   }
-
-  toString(): string {
-    return this.markup;
-  }
 }
 
 export type HtmlValue = Html | string | number | null | undefined | false | readonly HtmlValue[];
 
 export function html(strings: TemplateStringsArray, ...values: readonly HtmlValue[]): Html {
-  let markup = strings[0] ?? '';
-  values.forEach((value, i) => {
-    markup += render(value) + (strings[i + 1] ?? '');
-  });
-  return new Html(markup);
+  return new Html(String.raw({ raw: strings }, ...values.map(render)));
 }
 
 /** For markup that needs no escaping. It must not contain text from outside. */

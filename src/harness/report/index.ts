@@ -12,5 +12,5 @@ export { probeLine } from './describe/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';
 export { renderAssessmentJUnit, renderGateJUnit } from './junit.ts';
 export { Progress, type ProgressState } from './progress.ts';
-export { render, renderText, RESULT_KINDS, type RenderOptions } from './render.ts';
+export { render, renderText, type RenderOptions } from './render.ts';
 export type { Result, ResultOf } from './result.ts';

@@ -55,8 +55,6 @@ const DESCRIPTIONS: { readonly [Kind in Result['kind']]: Describe<ResultOf<Kind>
   cluster: describeCluster,
 };
 
-export const RESULT_KINDS = Object.keys(DESCRIPTIONS) as readonly Result['kind'][];
-
 const RENDERERS = { text: toText, markdown: toMarkdown, html: toPage };
 
 export type RenderOptions = ReportOptions & Partial<TextOptions>;

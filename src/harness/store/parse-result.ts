@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
 import { PlanWithoutOrderSchema } from '../capacity/document.ts';
-import { RESULT_KINDS, type Result } from '../report/index.ts';
+import type { Result } from '../report/index.ts';
 import { RESULT_SCHEMAS } from '../report/result.ts';
 import { parseProbe, parseRun } from '../results/run/index.ts';
 import { parseDocument } from '../results/run/parse.ts';
@@ -49,6 +49,6 @@ function outline(json: string): { readonly kind?: unknown } {
     return { ...(JSON.parse(json) as object) };
   } catch {
     // The kind stands near the start. Its parser says what is wrong.
-    return { kind: RESULT_KINDS.find((kind) => json.slice(0, 60).includes(`"${kind}"`)) };
+    return { kind: Object.keys(SCHEMAS).find((kind) => json.slice(0, 60).includes(`"${kind}"`)) };
   }
 }

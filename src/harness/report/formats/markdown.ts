@@ -1,6 +1,6 @@
 /** Blocks as Markdown, for a pull request or the summary of a CI step. */
 import { formatInstant } from '../../results/run/index.ts';
-import { type AnswerBlock, type Block, type Cell, type DataTable, itemOf, MARKS } from '../blocks.ts';
+import { type Answer, type Block, type Cell, type DataTable, itemOf, MARKS } from '../blocks.ts';
 import { escapeText } from '../html.ts';
 import { pasteable, printable, wordsOf } from './characters.ts';
 
@@ -56,20 +56,8 @@ function blockText(block: Block, level: number): string {
   }
 }
 
-function answerText(block: AnswerBlock): string {
-  const {
-    verdict,
-    text,
-    namesVerdict,
-    partial,
-    second,
-    about = '',
-    startedAt,
-    figures = [],
-    checks = [],
-    notes = [],
-    next = [],
-  } = block;
+function answerText(block: Answer): string {
+  const { verdict, text, namesVerdict, partial, second, about = '', startedAt, figures, checks, notes, next } = block;
   const checked = checks.map(({ mark, name, value, limit }) => [{ mark, text: name }, value, limit]);
   const rows = figures.map(({ label, value, note }) => [label, { title: value, text: '' }, note]);
   return paragraphs([

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { projectText } from '../../../common/platform/process.ts';
 import { formatInstant } from '../../results/run/index.ts';
-import type { AnswerBlock, Block, Card, Cell, CheckRow, DataTable, Figure, Item, Mark, Section } from '../blocks.ts';
+import type { Answer, Block, Card, Cell, CheckRow, DataTable, Figure, Item, Mark, Section } from '../blocks.ts';
 import { itemOf, MARKS } from '../blocks.ts';
 import { type Chart, COLOUR, draw, type LegendEntry } from '../charts/draw.ts';
 import { html, type Html, type HtmlValue, trusted } from '../html.ts';
@@ -120,19 +120,8 @@ function itemHtml({ title, text, aside, href }: Item): HtmlValue {
 /** Of an answer that would fill four lines in large type, only the first full sentence is the headline. */
 const LONG_ANSWER = /^(?=.{150})(.{40,}?\.) (\p{Lu}.*)$/su;
 
-function answerHtml(block: AnswerBlock, isFirst: boolean): Html {
-  const {
-    subject,
-    verdict,
-    text,
-    partial,
-    second,
-    startedAt,
-    figures = [],
-    checks = [],
-    notes = [],
-    next = [],
-  } = block;
+function answerHtml(block: Answer, isFirst: boolean): Html {
+  const { subject, verdict, text, partial, second, startedAt, figures, checks, notes, next } = block;
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
   const [, headline = text, rest] = LONG_ANSWER.exec(text) ?? [];
   const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${MARKS[verdict].word}`;

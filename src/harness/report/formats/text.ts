@@ -1,7 +1,7 @@
 /** Blocks as text for a terminal. */
 import stringWidth from 'string-width';
 import {
-  type AnswerBlock,
+  type Answer,
   type Block,
   type Cell,
   type CheckRow,
@@ -48,7 +48,7 @@ export function toText(
 
 /** What a summary that is too long can leave to the details. */
 function itemsOf(block: Block): readonly Item[] {
-  return block.type === 'answer' ? (block.notes ?? []) : block.type === 'list' ? block.items : [];
+  return block.type === 'answer' ? block.notes : block.type === 'list' ? block.items : [];
 }
 
 function withItems(block: Block, kept: number): Block {
@@ -143,19 +143,8 @@ function itemText({ title, text, aside }: Item): string {
   return [title, text, aside && `(${aside})`].filter(Boolean).join(' ');
 }
 
-function answerLines(block: AnswerBlock, options: TextOptions): string[] {
-  const {
-    verdict,
-    text,
-    namesVerdict,
-    partial,
-    second,
-    about,
-    figures = [],
-    checks = [],
-    notes = [],
-    next = [],
-  } = block;
+function answerLines(block: Answer, options: TextOptions): string[] {
+  const { verdict, text, namesVerdict, partial, second, about, figures, checks, notes, next } = block;
   const word = verdict && namesVerdict ? `${MARKS[verdict].word.toUpperCase()}  ` : '';
   const head = verdict ? `${MARKS[verdict].sign} ${word}` : '';
   const context = (partial ? [about?.replace(/\.$/, ''), 'cut short'] : [about]).filter(Boolean).join(', ');
