@@ -1,13 +1,6 @@
 /** Options of the commands that work on other hosts, over ssh or in Kubernetes, and how these commands start there. */
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
-import {
-  parseNodeSelector,
-  startOverSsh,
-  type Agent,
-  type ClaimOptions,
-  type KubernetesOptions,
-  type StartedAgents,
-} from '../fleet/index.ts';
+import { startOverSsh, type Agent, type KubernetesOptions, type StartedAgents } from '../fleet/index.ts';
 import { roomFor } from '../judge/disk/volume.ts';
 import { WAL_BUDGETS, type ProbeOptions } from '../probe/index.ts';
 import { profileNames } from '../profiles/load.ts';
@@ -165,19 +158,6 @@ export const CLASS_OPTIONS = {
 /** Large enough that no class fails for a size that the user did not choose. */
 export function usualVolumeBytes(quotaBytes: number = 0): number {
   return Math.max(USUAL_VOLUME_GIB, Math.ceil(roomFor(quotaBytes) / USABLE_SHARE / GIB)) * GIB;
-}
-
-interface ClassArguments extends Values<typeof CLASS_OPTIONS> {
-  readonly nodeSelector: string | undefined;
-  readonly tolerate: readonly string[];
-}
-
-export function claimsOf(
-  { storageClasses, nodeSelector, tolerate }: ClassArguments,
-  volumeBytes: number,
-): ClaimOptions {
-  const nodes = nodeSelector === undefined ? [] : parseNodeSelector(nodeSelector);
-  return { classes: storageClasses, volumeBytes, nodes, tolerated: tolerate };
 }
 
 interface ProbeArguments extends ClusterArguments {

@@ -28,7 +28,7 @@ import {
 import { DISTRIBUTION_IDS, DISTRIBUTIONS } from '../../host/distributions.ts';
 import { environmentOf } from '../../host/environment.ts';
 import { sweep, vacate } from '../../host/own-folder.ts';
-import { parseBudget, WAL_BUDGETS } from '../../probe/index.ts';
+import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
 import { render } from '../../report/index.ts';
 import { commandText } from '../../tasks/context.ts';
 import {
@@ -51,7 +51,6 @@ import { describedLoad } from '../../tasks/probed-load.ts';
 import { type ClusterArguments, isCount, OF_LOAD, without } from '../../tasks/your-cluster.ts';
 import {
   assertPlace,
-  claimsOf,
   CLASS_OPTIONS,
   EXECUTABLE_OPTION,
   KUBERNETES_OPTIONS,
@@ -187,23 +186,16 @@ export const fleetCommand = defineCommand({
       stdout.write(printedJob(without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, refusal)));
       return EXIT.done;
     }
-    const load = describedLoad(args, context);
+    const options = probeOptions(args, context);
     const startedAt = new Date(clock.wallMs()).toISOString();
     const path = args.kubernetes ? MOUNT : args.path;
     const { agents, failed, close } = args.kubernetes
       ? await startPods(args, context)
       : await startOnHosts(args, context);
     try {
-      const options = {
-        path,
-        budget: args.budget,
-        isStrict: args.strictCommits,
-        requireMount: args.requireMount,
-        ...load,
-        ...definedOf({ durationS: args.durationS }),
-      };
+      const probe = { path, requireMount: args.requireMount, ...options };
       return await measureAndPrint(args, context, startedAt, async (environment, limits) => {
-        const plan = { probe: options, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
+        const plan = { probe, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
         const measurement = await probeFleet(agents, plan, environment);
         return fleetDocument({ ...measurement, hosts: [...measurement.hosts, ...failed] }, limits);
       });
@@ -213,30 +205,30 @@ export const fleetCommand = defineCommand({
   },
 });
 
+function probeOptions(args: FleetArguments, context: CommandContext): Omit<ProbeOptions, 'path'> {
+  const { budget, strictCommits, durationS } = args;
+  return { budget, isStrict: strictCommits, ...describedLoad(args, context), ...definedOf({ durationS }) };
+}
+
 async function qualifyClasses(given: FleetArguments, context: CommandContext): Promise<number> {
   const args = without(given, ['peerRttMs'], context, (flag) => notForClasses(flag, ALTERNATIVES));
   // Also for the printed Jobs: a wrong profile should show here, and not in the log of a pod.
-  const load = describedLoad(args, context);
+  const probe = probeOptions(args, context);
   const plan = args.plan === undefined ? undefined : readPlan(args.plan, context);
-  const claims = claimsOf(
-    args,
-    args.volumeBytes ?? (plan && orderedBytes(plan)) ?? usualVolumeBytes(load.database?.quotaBytes),
-  );
+  const claims = {
+    ...kubernetesOptions(args, context),
+    classes: args.storageClasses,
+    volumeBytes: args.volumeBytes ?? (plan && orderedBytes(plan)) ?? usualVolumeBytes(probe.database?.quotaBytes),
+    nodes: args.nodeSelector === undefined ? [] : parseNodeSelector(args.nodeSelector),
+    tolerated: args.tolerate,
+  };
   if (args.printYaml) {
-    context.stdout.write(
-      printedClassJobs({ ...kubernetesOptions(args, context), ...claims }, probeFlags(args), args.durationS),
-    );
+    context.stdout.write(printedClassJobs(claims, probeFlags(args), args.durationS));
     return EXIT.done;
   }
-  const probe = {
-    budget: args.budget,
-    isStrict: args.strictCommits,
-    ...load,
-    ...definedOf({ durationS: args.durationS }),
-  };
   const startedAt = new Date(context.clock.wallMs()).toISOString();
   return measureAndPrint(args, context, startedAt, async (environment, limits) => {
-    const classes = await probeClasses({ ...kubernetesOptions(args, context), ...claims }, probe, environment);
+    const classes = await probeClasses(claims, probe, environment);
     return classesDocument(classes, claims.volumeBytes, limits);
   });
 }

@@ -6,11 +6,11 @@ import { countOf, formatBytes, formatMs, type Probe, type Verdict } from '../../
 import {
   answer,
   type Blocks,
-  type Cell,
   type DataTable,
   detail,
   facts,
   folded,
+  type Item,
   list,
   MARKS,
   paragraph,
@@ -19,15 +19,14 @@ import {
   table,
 } from '../blocks.ts';
 import { settingsSection } from './advice.ts';
-import { AND, OR, byPercentile, joined, machineFacts, machineText, orDash, reasonList, runAgain } from './parts.ts';
+import { AND, OR, byPercentile, joined, machineFacts, machineText, percentiles, runAgain } from './parts.ts';
 import { probeReasons } from './probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
 import { probeEvidence } from './probe-evidence.ts';
 
-type ProbeReason = Parameters<typeof reasonList>[0][number];
-
 export function describeFleet(fleet: Fleet): Blocks {
-  const measured = fleet.hosts.filter(hasProbe);
+  const { hosts, storageClasses } = fleet;
+  const measured = hosts.filter(hasProbe);
   const latencies = measured.map(({ host, probe }) => ({ label: host, latency: judgedLatency(probe) }));
   const each = measured.map(({ host, probe }) =>
     folded(`${host}: ${MARKS[probe.verdict].word}, ${joined([machineText(probe.environment), probe.path])}`, [
@@ -36,15 +35,13 @@ export function describeFleet(fleet: Fleet): Blocks {
       facts(machineFacts(probe.environment)),
     ]),
   );
-  const { subject, headline, sideBySide } = fleet.storageClasses
-    ? classesView(fleet, fleet.storageClasses.requestedBytes)
-    : hostsView(fleet);
+  const classCount = hosts.length === 1 ? '1 StorageClass' : `${hosts.length} StorageClasses`;
   return [
     answer({
-      subject,
+      subject: storageClasses ? classCount : `Disks of ${countOf(hosts.length, 'host')}`,
       // A cross above a class to use would say that there is none.
-      verdict: fleet.storageClasses?.recommended && fleet.verdict !== 'pass' ? undefined : fleet.verdict,
-      text: headline,
+      verdict: storageClasses?.recommended && fleet.verdict !== 'pass' ? undefined : fleet.verdict,
+      text: storageClasses ? classesHeadline(fleet, storageClasses.requestedBytes) : fleetHeadline(fleet),
       second: fleet.failedLinks && {
         mark: 'warning',
         text: 'Not all hosts reach each other: check their firewalls, --peer-port, and etcd’s --listen-peer-urls.',
@@ -55,12 +52,10 @@ export function describeFleet(fleet: Fleet): Blocks {
       partial: measured.some(({ probe }) => probe.partial),
       startedAt: fleet.startedAt,
     }),
-    section('Side by side, best first', sideBySide),
+    section('Side by side, best first', table(fleetTable(fleet)), list(fleetReasons(fleet)), conditions(hosts)),
     section(
       'Left in the cluster',
-      fleet.hosts.map(
-        ({ host, leftover }) => leftover && [paragraph(`${host}: ${leftover.text}`), paste(leftover.command)],
-      ),
+      hosts.map(({ host, leftover }) => leftover && [paragraph(`${host}: ${leftover.text}`), paste(leftover.command)]),
     ),
     byPercentile('fleet-fsync', 'Sync latency by percentile', 'How long the syncs of each disk take.', latencies),
     settingsSection(fleet.timeouts),
@@ -68,38 +63,6 @@ export function describeFleet(fleet: Fleet): Blocks {
     section('Each disk', each),
     runAgain(fleet.command),
   ];
-}
-
-interface View {
-  readonly subject: string;
-  readonly headline: string;
-  readonly sideBySide: Blocks;
-}
-
-function hostsView(fleet: Fleet): View {
-  return {
-    subject: `Disks of ${countOf(fleet.hosts.length, 'host')}`,
-    headline: fleetHeadline(fleet),
-    sideBySide: [table(fleetTable(fleet)), reasonList(fleetReasons(fleet)), conditions(fleet.hosts)],
-  };
-}
-
-function classesView(fleet: Fleet, requestedBytes: number): View {
-  const { hosts } = fleet;
-  const rows = hosts.map(({ host, verdict, probe, claim }): Cell[] => {
-    if (probe === undefined) return [host, 'not measured', '–', '–', '–', '–', '–'];
-    const latencies = (['p50', 'p99'] as const).map((name) => orDash(judgedLatency(probe), name));
-    return [host, { verdict }, ...latencies, claim?.capacity ?? '–', claim?.node ?? '–', diskText(probe)];
-  });
-  return {
-    subject: hosts.length === 1 ? '1 StorageClass' : `${hosts.length} StorageClasses`,
-    headline: classesHeadline(fleet, requestedBytes),
-    sideBySide: [
-      table({ columns: ['Class', 'Result', 'fsync p50', 'fsync p99', 'Size', 'Node', 'Disk'], rows }),
-      reasonList([...unmeasuredReasons(hosts), ...doubts(hosts)]),
-      conditions(hosts),
-    ],
-  };
 }
 
 /** The answer to “Which class should etcd use?” */
@@ -127,13 +90,10 @@ function fleetHeadline({ hosts, verdict, accepted }: Fleet): string {
   if (verdict === 'inconclusive' && missing.length > 0) {
     return `Inconclusive: ${AND.format(missing)} ${missing.length === 1 ? 'was' : 'were'} not measured`;
   }
-  const [worst, ...others] = measured.filter((one) => one.verdict === verdict).reverse();
+  const [worst = measured.at(-1)!, ...others] = measured.filter((one) => one.verdict === verdict).reverse();
   if (verdict === 'pass' && others.length > 0)
-    return probeSentence({ ...worst!.probe, path: `Each of the ${hosts.length} disks` });
-  const sentence = probeSentence({
-    ...(worst ?? measured.at(-1)!).probe,
-    path: `The disk of ${(worst ?? measured.at(-1)!).host}`,
-  });
+    return probeSentence({ ...worst.probe, path: `Each of the ${hosts.length} disks` });
+  const sentence = probeSentence({ ...worst.probe, path: `The disk of ${worst.host}` });
   const also =
     others.length > 0 &&
     `${verdict === 'fail' ? 'Also failed' : 'Also inconclusive'}: ${AND.format(others.map(({ host }) => host))}`;
@@ -161,25 +121,30 @@ function conditions(hosts: readonly FleetHost[]): Blocks {
   );
 }
 
-/** One row for each host, the best first. */
-function fleetTable({ hosts, writeWaits }: Fleet): DataTable {
+function fleetTable({ hosts, writeWaits, storageClasses }: Fleet): DataTable {
+  if (storageClasses) return ranking(hosts, 'Class', ['Size', 'Node'], ({ claim }) => [claim?.capacity, claim?.node]);
   const waits = new Map(writeWaits.map(({ leader, p99Ms }) => [leader, formatMs(p99Ms)]));
   return {
-    columns: ['Host', 'Result', 'fsync p50', 'fsync p99', 'Write as leader', 'Disk'],
-    rows: hosts.map(({ host, verdict, probe }) => {
-      if (probe === undefined) return [host, 'not measured', '–', '–', '–', '–'];
-      const latency = judgedLatency(probe);
-      return [
-        host,
-        { verdict },
-        orDash(latency, 'p50'),
-        orDash(latency, 'p99'),
-        waits.get(host) ?? '–',
-        diskText(probe),
-      ];
-    }),
+    ...ranking(hosts, 'Host', ['Write as leader'], ({ host }) => [waits.get(host)]),
     note: 'Write as leader: the p99 of the time that a write waits for disks and network if this host is the leader. It waits for the leader’s own sync and for the fastest followers that make a majority.',
   };
+}
+
+/** One row for each host or class, the best first. */
+function ranking(
+  hosts: readonly FleetHost[],
+  title: string,
+  ownColumns: readonly string[],
+  ownCells: (host: FleetHost) => (string | undefined)[],
+): DataTable {
+  const figures = ['fsync p50', 'fsync p99', ...ownColumns, 'Disk'];
+  const rows = hosts.map((one) => {
+    const { host, verdict, probe } = one;
+    if (probe === undefined) return [host, 'not measured', ...figures.map(() => '–')];
+    const own = ownCells(one).map((cell) => cell ?? '–');
+    return [host, { verdict }, ...percentiles(judgedLatency(probe), 'p50', 'p99'), ...own, diskText(probe)];
+  });
+  return { columns: [title, 'Result', ...figures], rows };
 }
 
 function diskText({ volume: { device, filesystem, class: type } }: Probe): string {
@@ -187,47 +152,35 @@ function diskText({ volume: { device, filesystem, class: type } }: Probe): strin
 }
 
 /** What needs attention, the most important first. */
-function fleetReasons(fleet: Fleet): ProbeReason[] {
-  const { hosts, failedLinks = [], sharedStorage, writeWaits } = fleet;
+function fleetReasons({ hosts, failedLinks = [], sharedStorage, writeWaits }: Fleet): Item[] {
+  const reasons: Item[] = [];
+  const warn = (text: string): void => void reasons.push({ mark: 'warning', text });
+  for (const { host, error } of hosts) {
+    if (error !== undefined) reasons.push({ mark: 'inconclusive', text: `${host} was not measured: ${error}` });
+  }
+  for (const { from, to, error } of failedLinks) {
+    warn(
+      `${from} cannot reach ${to}: ${error}. Allow that port in the firewalls between them, or name another with --peer-port.`,
+    );
+  }
+  for (const [a, b] of sharedStorage) {
+    warn(
+      `${a} and ${b} slow each other down, so they share one storage backend. A fault of it stops both members: move one of them to other storage.`,
+    );
+  }
+  for (const { host, probe, warning } of hosts) {
+    if (warning !== undefined) warn(`${host}: ${warning}.`);
+    if (probe === undefined || probe.verdict === 'pass') continue;
+    reasons.push({ mark: probe.verdict, text: joined([`${host}: ${decidingText(probe)}.`, nextStepOf(probe)], ' ') });
+  }
   const [slowest] = writeWaits;
   const fastest = writeWaits.at(-1);
-  return [
-    ...unmeasuredReasons(hosts),
-    ...failedLinks.map(({ from, to, error }): ProbeReason => ({
-      verdict: 'warning',
-      text: `${from} cannot reach ${to}: ${error}. Allow that port in the firewalls between them, or name another with --peer-port.`,
-    })),
-    ...sharedStorage.map(([a, b]): ProbeReason => ({
-      verdict: 'warning',
-      text: `${a} and ${b} slow each other down, so they share one storage backend. A fault of it stops both members: move one of them to other storage.`,
-    })),
-    ...doubts(hosts),
-    ...(slowest !== undefined && fastest !== undefined && slowest.p99Ms > 2 * fastest.p99Ms
-      ? [
-          {
-            verdict: 'warning' as const,
-            text: `Writes are slowest when ${slowest.leader} is the leader: 99% wait up to ${formatMs(slowest.p99Ms)}, against ${formatMs(fastest.p99Ms)} with ${fastest.leader}.`,
-          },
-        ]
-      : []),
-  ];
-}
-
-function unmeasuredReasons(hosts: readonly FleetHost[]): ProbeReason[] {
-  return hosts.flatMap(({ host, error }): ProbeReason[] =>
-    error === undefined ? [] : [{ verdict: 'inconclusive', text: `${host} was not measured: ${error}` }],
-  );
-}
-
-function doubts(hosts: readonly FleetHost[]): ProbeReason[] {
-  return hosts.flatMap(({ host, probe, warning }): ProbeReason[] => {
-    return [
-      ...(warning === undefined ? [] : [{ verdict: 'warning' as const, text: `${host}: ${warning}.` }]),
-      ...(probe === undefined || probe.verdict === 'pass'
-        ? []
-        : [{ verdict: probe.verdict, text: joined([`${host}: ${decidingText(probe)}.`, nextStepOf(probe)], ' ') }]),
-    ];
-  });
+  if (slowest !== undefined && fastest !== undefined && slowest.p99Ms > 2 * fastest.p99Ms) {
+    warn(
+      `Writes are slowest when ${slowest.leader} is the leader: 99% wait up to ${formatMs(slowest.p99Ms)}, against ${formatMs(fastest.p99Ms)} with ${fastest.leader}.`,
+    );
+  }
+  return reasons;
 }
 
 /** Mean round trips: one row for each host, one column for each other host. */
