@@ -208,6 +208,16 @@ export const existingDirectory: Kind<string> = {
   },
 };
 
+/** The flags of those options that have a value, in the order of `names`. An empty list has none, nor has a toggle that is off. */
+export function givenFlags<Name extends string>(
+  table: Readonly<Record<NoInfer<Name>, Option>>,
+  args: Partial<Record<NoInfer<Name>, unknown>>,
+  ...names: Name[]
+): string[] {
+  const given = names.filter((name) => [args[name] ?? []].flat().some((value) => value !== false));
+  return given.map((name) => table[name].flag);
+}
+
 export function isPositional({ flag }: Option): boolean {
   return !flag.startsWith('-');
 }

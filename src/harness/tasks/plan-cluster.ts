@@ -33,6 +33,7 @@ import { loadProfile, profileNames } from '../runner/index.ts';
 import { loadRun } from '../store/read-result.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
+import { givenFlags } from './options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './plan-options.ts';
 import { historyOf } from './prometheus-options.ts';
 import { connectionSettings, DEFAULT_MEMBERS } from './target-options.ts';
@@ -50,11 +51,12 @@ const HISTORY_S = 30 * 86_400;
 
 /** What is seen of a cluster that exists beats a description of it. */
 export function withOneSource(args: PlanArguments, context: TaskContext): PlanArguments {
+  const flagsOf = (...names: (keyof PlanArguments)[]): string[] => givenFlags(PLAN_OPTIONS, args, ...names);
   // --prometheus can add to what another source shows.
-  const real = flagsOf(args, 'apiserver', 'snapshot', 'endpoints');
-  const [first, second] = [...(real.length > 0 ? real : flagsOf(args, 'prometheus')), ...flagsOf(args, 'run')];
+  const real = flagsOf('apiserver', 'snapshot', 'endpoints');
+  const [first, second] = [...(real.length > 0 ? real : flagsOf('prometheus')), ...flagsOf('run')];
   if (second !== undefined) throw new UsageError(`${first} and ${second} cannot be combined: remove one of them`);
-  const hasOnlyObjects = args.object.length > 0 && flagsOf(args, 'pods', 'churn', 'eventTtl').length === 0;
+  const hasOnlyObjects = args.object.length > 0 && flagsOf('pods', 'churn', 'eventTtl').length === 0;
   const described = args.nodes !== undefined ? '--nodes' : hasOnlyObjects ? '--object' : undefined;
   const source = first ?? (hasProfile(args) ? '--profile' : described);
   if (source === undefined) {
@@ -64,9 +66,9 @@ export function withOneSource(args: PlanArguments, context: TaskContext): PlanAr
   }
   const knownText = (flag: string): string =>
     `${flag} is for --nodes; ${source} knows it already. For another size, add --what-if`;
-  const [unused] = flagsOf(args, 'churn', 'eventTtl');
+  const [unused] = flagsOf('churn', 'eventTtl');
   if (unused !== undefined && source !== '--nodes') throw new UsageError(knownText(unused));
-  const [period] = flagsOf(args, 'sinceS', 'untilMs');
+  const [period] = flagsOf('sinceS', 'untilMs');
   if (period !== undefined && args.prometheus === undefined) throw new UsageError(`${period} needs --prometheus URL`);
   if (first === undefined) return args;
   // A typed size asks what the cluster would need with it.
@@ -74,10 +76,6 @@ export function withOneSource(args: PlanArguments, context: TaskContext): PlanAr
   return without(args, names, context, (flag) =>
     flag === '--pods' ? knownText(flag) : `${first} and ${flag} cannot be combined: remove ${flag}`,
   );
-}
-
-function flagsOf(args: PlanArguments, ...names: (keyof PlanArguments)[]): string[] {
-  return names.filter((name) => args[name] !== undefined).map((name) => PLAN_OPTIONS[name].flag);
 }
 
 function hasProfile({ profile, set }: PlanArguments): boolean {

@@ -26,6 +26,7 @@ import { STRICT_OPTION } from './limit-option.ts';
 import {
   bytes,
   confidence,
+  givenFlags,
   listOption,
   oneOf,
   option,
@@ -139,9 +140,7 @@ export async function probeTask(
 
 function withUsableCluster(args: ProbeArguments, context: TaskContext): ProbeArguments {
   if (args.fromFio !== undefined) {
-    const refusal = (flag: string): string =>
-      `--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`;
-    return without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, refusal);
+    return without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, notWithFioText);
   }
   if (!findRecipe(args.recipe)!.options.includes('profile')) {
     return without(args, OF_LOAD, context, (flag) => noEffectText(flag, args.recipe, 'profile'));
@@ -155,23 +154,20 @@ function noEffectText(flag: string, recipe: string, option: keyof RecipeOptions)
   return `${flag} has no effect with --recipe ${recipe}: use it with ${users.join(', ')}`;
 }
 
-const RECIPE_FLAGS: Readonly<Record<Exclude<keyof RecipeOptions, 'profile'>, string>> = {
-  plan: '--plan',
-  ratePerS: '--rate',
-  recordSizes: '--record-sizes',
-  projectedRatePerS: '--project-rate',
-  neighbours: '--neighbour',
-  enduranceBytes: '--endurance',
-};
+function notWithFioText(flag: string): string {
+  return `--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`;
+}
+
+const OF_RECIPES = ['plan', 'ratePerS', 'recordSizes', 'projectedRatePerS', 'neighbours', 'enduranceBytes'] as const;
+const OF_MEASURING = ['requireMount', 'durationS', 'withFio', 'strictCommits', 'liveEtcdAtRisk'] as const;
 
 /** Throws UsageError for an option that has no effect with this recipe. */
 function assertCombination(args: ProbeArguments): void {
-  const { ratePerS, projectedRatePerS, recordSizes, neighbours, withFio, fromFio } = args;
+  const { ratePerS, recordSizes, withFio, fromFio } = args;
   const recipe = findRecipe(args.recipe)!;
-  const values = { ...args, neighbours: neighbours[0] };
-  for (const option of Object.keys(RECIPE_FLAGS) as (keyof typeof RECIPE_FLAGS)[]) {
-    if (values[option] === undefined || recipe.options.includes(option)) continue;
-    throw new UsageError(noEffectText(RECIPE_FLAGS[option], recipe.name, option));
+  for (const option of OF_RECIPES.filter((one) => !recipe.options.includes(one))) {
+    const [flag] = givenFlags(PROBE_OPTIONS, args, option);
+    if (flag !== undefined) throw new UsageError(noEffectText(flag, recipe.name, option));
   }
   if (withFio && recipe.fioFlags === undefined) {
     const users = RECIPES.filter(({ fioFlags }) => fioFlags !== undefined).map(({ name }) => name);
@@ -181,24 +177,9 @@ function assertCombination(args: ProbeArguments): void {
     throw new UsageError(`--plan has its own load: remove ${ratePerS === undefined ? '--record-sizes' : '--rate'}`);
   }
   if (fromFio === undefined) return;
-  const measuring = {
-    'a path': args.path[0],
-    '--plan': args.plan,
-    '--require-mount': args.requireMount || undefined,
-    '--duration': args.durationS,
-    '--endurance': args.enduranceBytes,
-    '--rate': ratePerS,
-    '--record-sizes': recordSizes,
-    '--project-rate': projectedRatePerS,
-    '--neighbour': neighbours[0],
-    '--with-fio': withFio || undefined,
-    '--strict-commits': args.strictCommits || undefined,
-    '--live-etcd-at-risk': args.liveEtcdAtRisk || undefined,
-  };
-  for (const [flag, value] of Object.entries(measuring)) {
-    if (value !== undefined)
-      throw new UsageError(`--from-fio and ${flag} cannot be combined: remove ${flag}, because nothing is measured`);
-  }
+  if (args.path.length > 0) throw new UsageError(notWithFioText('a path'));
+  const [flag] = givenFlags(PROBE_OPTIONS, args, ...OF_RECIPES, ...OF_MEASURING);
+  if (flag !== undefined) throw new UsageError(notWithFioText(flag));
 }
 
 async function measure(

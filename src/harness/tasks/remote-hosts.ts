@@ -6,7 +6,7 @@ import { WAL_BUDGETS, type ProbeOptions } from '../probe/index.ts';
 import { profileNames } from '../profiles/load.ts';
 import type { TaskContext } from './context.ts';
 import { hostProgram } from './host-program.ts';
-import { bytes, listOption, option, text, type Values, type Kind } from './options.ts';
+import { bytes, givenFlags, listOption, option, text, type Values, type Kind } from './options.ts';
 import type { ClusterArguments } from './your-cluster.ts';
 
 export const EXECUTABLE_OPTION = option(
@@ -46,15 +46,13 @@ interface HostArguments {
 /** Throws UsageError if --hosts and --kubernetes are combined, or options of Kubernetes, also `others`, stand without it. */
 export function assertPlace(
   args: Values<typeof KUBERNETES_OPTIONS> & { readonly hosts: string | undefined; readonly kubernetes: boolean },
-  others: Readonly<Record<string, string | boolean | undefined>> = {},
+  others: readonly string[] = [],
 ): void {
-  const { hosts, kubernetes, context, kubeconfig, namespace } = args;
+  const { hosts, kubernetes } = args;
   if (hosts !== undefined && kubernetes)
     throw new UsageError('--hosts and --kubernetes cannot be combined: remove one of them');
-  const ofKubernetes = { '--context': context, '--kubeconfig': kubeconfig, '--namespace': namespace, ...others };
-  for (const [flag, value] of Object.entries(ofKubernetes)) {
-    if (value !== undefined && !kubernetes) throw new UsageError(`${flag} needs --kubernetes`);
-  }
+  const [flag] = [...givenFlags(KUBERNETES_OPTIONS, args, 'context', 'kubeconfig', 'namespace'), ...others];
+  if (flag !== undefined && !kubernetes) throw new UsageError(`${flag} needs --kubernetes`);
 }
 
 export function kubernetesOptions(

@@ -11,6 +11,7 @@ import type { Facts } from '../results/run/index.ts';
 import type { TaskContext } from './context.ts';
 import {
   existingDirectory,
+  givenFlags,
   grouped,
   listOption,
   milliseconds,
@@ -106,24 +107,12 @@ export function targetSpec(args: Values<typeof TARGET_OPTIONS>, { env }: TaskCon
     throw new UsageError('--disk-model needs the bundled cluster: remove --etcd and --endpoints');
   }
   if (endpoints !== undefined) {
-    const ofStarted = { '--members': members, '--data-root': dataRoot, '--etcd-flag': etcdFlag[0] };
-    for (const [flag, value] of Object.entries(ofStarted)) {
-      if (value !== undefined) throw new UsageError(`${flag} and --endpoints cannot be combined: remove ${flag}`);
-    }
+    const [flag] = givenFlags(TARGET_OPTIONS, args, 'members', 'dataRoot', 'etcdFlag');
+    if (flag !== undefined) throw new UsageError(`${flag} and --endpoints cannot be combined: remove ${flag}`);
     return { kind: 'endpoints', connection: controlOptions(connectionSettings(args, env)) };
   }
-  const ofEndpoints = {
-    '--cacert': args.cacert,
-    '--cert': args.cert,
-    '--key': args.key,
-    '--insecure-skip-tls-verify': args.insecureSkipTlsVerify || undefined,
-    '--user': args.user,
-    '--metrics-endpoints': args.metricsEndpoints,
-    '--etcd-prefix': args.etcdPrefix,
-  };
-  for (const [flag, value] of Object.entries(ofEndpoints)) {
-    if (value !== undefined) throw new UsageError(`${flag} needs --endpoints`);
-  }
+  const [flag] = givenFlags(CONNECTION_OPTIONS, args, ...Object.keys(CONNECTION_OPTIONS));
+  if (flag !== undefined) throw new UsageError(`${flag} needs --endpoints`);
   const shared = {
     members: members ?? DEFAULT_MEMBERS,
     flags: etcdFlag,

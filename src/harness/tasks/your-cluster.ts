@@ -7,7 +7,7 @@ import { sum } from '../results/stats/index.ts';
 import { type Profile, writeChains } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
 import { pairs } from './label-option.ts';
-import { bytes, grouped, listOption, option, text, wholeNumber, type Values } from './options.ts';
+import { bytes, givenFlags, grouped, listOption, option, text, wholeNumber, type Values } from './options.ts';
 import { MEMBER_OPTIONS, PEER_OPTIONS } from './target-options.ts';
 
 export const objectCount = wholeNumber(1, 10_000_000);
@@ -64,8 +64,7 @@ export function without<Arguments extends Partial<Values<typeof SHARED>>>(
   { presetFlags = [] }: Context,
   refusal: (flag: string) => string,
 ): Arguments {
-  const given = names.filter((name) => [args[name] ?? []].flat().some((value) => value !== false));
-  const typed = given.map((name) => SHARED[name].flag).find((flag) => !presetFlags.includes(flag));
+  const typed = givenFlags(SHARED, args, ...names).find((flag) => !presetFlags.includes(flag));
   if (typed !== undefined) throw new UsageError(refusal(typed));
   return { ...args, ...Object.fromEntries(names.map((name) => [name, SHARED[name].read([])])) };
 }

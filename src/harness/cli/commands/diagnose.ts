@@ -3,7 +3,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { answered, render, renderText } from '../../report/index.ts';
 import { DIAGNOSE_OPTIONS, diagnoseTask, watchCauses } from '../../tasks/diagnose.ts';
-import { toggle } from '../../tasks/options.ts';
+import { givenFlags, toggle } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { outputFile } from '../outputs.ts';
 import { DETAILS_OPTION, extentOf, print } from '../print.ts';
@@ -26,18 +26,9 @@ export const diagnoseCommand = defineCommand({
   },
   common: ['--endpoints', '--for', '--offline', '--log', '--prometheus', '--details', '--report'],
   run: async (args, context) => {
-    const { report, log, metrics, prometheus, offline, sinceS: since, untilMs: until } = args;
-    for (const [name, value] of Object.entries({
-      report,
-      log: log[0],
-      metrics: metrics[0],
-      prometheus,
-      offline,
-      since,
-      until,
-    })) {
-      if (args.watch && value) throw new UsageError(`--watch and --${name} cannot be combined: remove one of them`);
-    }
+    const [ofPast] = givenFlags(DIAGNOSE_OPTIONS, args, 'log', 'metrics', 'prometheus', 'offline', 'sinceS', 'untilMs');
+    const flag = args.report === undefined ? ofPast : '--report';
+    if (args.watch && flag) throw new UsageError(`--watch and ${flag} cannot be combined: remove one of them`);
     // A member on this machine would wait for a processor while its metrics are read.
     context.lowerPriority?.();
     if (args.watch) {

@@ -32,6 +32,7 @@ import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.t
 import { render } from '../../report/index.ts';
 import { commandText } from '../../tasks/context.ts';
 import {
+  givenFlags,
   grouped,
   listOption,
   oneOf,
@@ -285,18 +286,14 @@ async function cleanAtEnd(folder: string | undefined, { clock, signal, progress 
 
 /** Throws UsageError for options that contradict each other. */
 function assertCombination(args: FleetArguments, { presetFlags = [] }: CommandContext): void {
-  const { kubernetes, tolerate, printYaml, storageClasses } = args;
+  const { kubernetes, printYaml, storageClasses } = args;
   if (storageClasses.length > 0) {
     const found = againstClasses(args).find(([flag, isGiven]) => isGiven && !presetFlags.includes(flag));
     if (found !== undefined) throw new UsageError(notForClasses(found[0], found[2]));
   } else if (args.volumeBytes !== undefined && !presetFlags.includes('--volume-size')) {
     throw new UsageError('--volume-size is the size of a claim: add --storage-class NAME, or remove --volume-size');
   }
-  assertPlace(args, {
-    '--storage-class': storageClasses[0],
-    '--tolerate': tolerate[0],
-    '--print-yaml': printYaml || undefined,
-  });
+  assertPlace(args, givenFlags(OPTIONS, args, 'storageClasses', 'tolerate', 'printYaml'));
   if (printYaml && args.plan !== undefined)
     throw new UsageError('a printed Job cannot read --plan: remove it, or --print-yaml');
   if (kubernetes && args.requireMount)
