@@ -1,5 +1,4 @@
 /** What a command is, and what it gets besides the values of its options. */
-import type { Clock } from '../../common/base/clock.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { realClock } from '../../common/platform/clock.ts';
@@ -31,8 +30,7 @@ export interface Command {
   readonly run: (argv: readonly string[], context: CliContext & Pick<TaskContext, 'presetFlags'>) => Promise<number>;
 }
 
-export interface CommandContext extends CliContext, Pick<TaskContext, 'presetFlags'> {
-  readonly clock: Clock;
+export interface CommandContext extends CliContext, TaskContext {
   /** Writes to stderr with --verbose, else nothing. */
   readonly log: Logger;
   /** On stderr. It is cleared when the command ends. */
@@ -51,14 +49,12 @@ export const GLOBAL_OPTIONS = grouped('Options of every command', {
   debug: toggle('--debug', 'Show a stack trace with an error'),
 });
 
-export function defineCommand<Table extends OptionTable>(definition: {
-  readonly name: string;
-  readonly summary: string;
-  readonly examples: Command['examples'];
+interface Definition<Table extends OptionTable> extends Omit<Command, 'run'> {
   readonly options: Table;
-  readonly common?: readonly string[];
   readonly run: (args: Values<Table> & Values<typeof GLOBAL_OPTIONS>, context: CommandContext) => Promise<number>;
-}): Command {
+}
+
+export function defineCommand<Table extends OptionTable>(definition: Definition<Table>): Command {
   const { name, run } = definition;
   const options = withForce(definition.options);
   return {

@@ -2,13 +2,13 @@
 import { EXIT } from '../../../common/platform/process.ts';
 import { planSettingsText } from '../../capacity/index.ts';
 import { SETTING_FORMATS } from '../../judge/index.ts';
-import { answered, render } from '../../report/index.ts';
+import { render } from '../../report/index.ts';
 import { oneOf, option } from '../../tasks/options.ts';
 import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';
 import { planTask } from '../../tasks/plan.ts';
-import { defineCommand, jsonText } from '../command.ts';
+import { defineCommand } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, extentOf, printOrSave } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print, printOrSave } from '../print.ts';
 
 export const planCommand = defineCommand({
   name: 'plan',
@@ -33,17 +33,14 @@ export const planCommand = defineCommand({
   },
   common: ['--provider', '--disk', '--apiserver', '--details', '--output', '--format'],
   run: async (args, context) => {
-    const { stdout, textOptions } = context;
+    const { stdout } = context;
     const plan = await planTask(args, context);
     if (args.format === 'markdown') {
       await printOrSave(plan, { ...args, format: args.format }, context);
       return EXIT.done;
     }
-    const text =
-      args.format === undefined
-        ? await render(plan, 'text', { ...textOptions, ...extentOf(args) })
-        : planSettingsText(plan, args.format);
-    stdout.write(args.json ? jsonText(answered(plan)) : text);
+    if (args.format === undefined || args.json) await print(plan, args, context, extentOf(args));
+    else stdout.write(planSettingsText(plan, args.format));
     if (args.output !== undefined) {
       await context.save('--output', args.output, await render(plan, 'html'));
       if (!args.json) stdout.write(`\nReport: ${args.output}\n`);

@@ -1,7 +1,7 @@
 /** How long a rollout or a job takes, and what decides that. */
 import { countOf, formatCount, formatMs, formatNumber, formatSeconds, formatShare } from '../../results/run/index.ts';
 import { DEFAULT_CONTROLLER_QPS, type JobsPace, type Pace, type RolloutPace } from '../../workload/index.ts';
-import { joined } from './parts.ts';
+import { joined, roughly } from './parts.ts';
 
 /** Empty if the load has neither. */
 export function paceText({ rollout, jobs }: Pace): string {
@@ -10,7 +10,7 @@ export function paceText({ rollout, jobs }: Pace): string {
 
 /** The part of a rollout that a load covers. Empty if that is all of it, once. */
 export function coverageText({ rollout }: Pace): string {
-  const share = Number((rollout?.sentShare ?? 1).toPrecision(2));
+  const share = roughly(rollout?.sentShare ?? 1);
   if (share === 1) return '';
   return share < 1
     ? `The load is the first ${formatShare(share)} of the rollout; leave out --duration for all of it.`
@@ -25,22 +25,17 @@ function rolloutText(rollout: RolloutPace): string {
   const { deployments, replicas, change, durationS, readyS, leastReadyS, decidedBy, etcdWriteMs = 0 } = rollout;
   const what =
     change === 'new' ? countOf(deployments, 'new Deployment') : `a new image to ${countOf(deployments, 'Deployment')}`;
-  const [whole, ready] = [formatSeconds(rounded(durationS)), formatSeconds(rounded(readyS))];
+  const [whole, ready] = [formatSeconds(roughly(durationS)), formatSeconds(roughly(readyS))];
   const time = `${decidedBy === undefined ? 'at least' : 'about'} ${whole}${ready === whole ? '' : `; all are ready after ${ready}`}`;
   const limit = `${formatCount(rollout.controllerQps)} requests a second`;
   const write = `${formatMs(etcdWriteMs)} for a write`;
   const why = {
     controllers: `The controllers’ limit of ${limit} decides that, not etcd, which takes ${write}.`,
-    etcd: `etcd decides that, with ${write}: at the controllers’ limit of ${limit}, all could be ready after ${formatSeconds(rounded(leastReadyS))}.`,
+    etcd: `etcd decides that, with ${write}: at the controllers’ limit of ${limit}, all could be ready after ${formatSeconds(roughly(leastReadyS))}.`,
     neither: `Neither etcd nor the controllers’ limit of ${limit} decides that, but kubectl, kube-apiserver and the start of the pods.`,
     unknown: `That is with the controllers’ limit of ${limit}. Only a run that ends without errors tells whether etcd keeps up.`,
   }[decidedBy ?? 'unknown'];
   return `The rollout of ${what} of ${countOf(replicas, 'replica')} takes ${time}. ${why}`;
-}
-
-/** The model is not exact to three digits. */
-function rounded(seconds: number): number {
-  return Number(seconds.toPrecision(2));
 }
 
 function jobsText({ atOnce, perS, jobS, lifeS, neededQps, controllerQps }: JobsPace): string {

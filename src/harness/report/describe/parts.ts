@@ -26,6 +26,11 @@ export function ifKnown<Value>(value: Value | null | undefined, format: (value: 
   return value === null || value === undefined ? undefined : format(value);
 }
 
+/** For an estimate, which is not exact to three digits. */
+export function roughly(value: number): number {
+  return Number(value.toPrecision(2));
+}
+
 type Statistic = 'p50' | 'p90' | 'p99' | 'p999' | 'max' | 'mean';
 
 export function orDash(latency: Latency | undefined, figure: Statistic): string {

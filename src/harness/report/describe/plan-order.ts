@@ -15,7 +15,7 @@ import {
   section,
   table,
 } from '../blocks.ts';
-import { ifKnown, joined, OR } from './parts.ts';
+import { ifKnown, joined, OR, roughly } from './parts.ts';
 import { figureText, speedText, volumeReasons, volumeTable } from './plan-volume.ts';
 
 /** Name, use today, and the figure of etcd's guide beside the recommendation. */
@@ -61,7 +61,7 @@ export function needsInFull(plan: Plan): Blocks {
 }
 
 function terabytes(bytes: number): string {
-  return `${formatNumber(Number((bytes / 1e12).toPrecision(2)))} TB`;
+  return `${formatNumber(roughly(bytes / 1e12))} TB`;
 }
 
 export function machineFact(plan: Plan): Fact {

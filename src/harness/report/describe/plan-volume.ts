@@ -5,7 +5,7 @@ import { MARGIN, raiseBy, lastsUntil, SYNC_MS, type Until } from '../../judge/pl
 import { countOf, formatBytes, formatCount, formatMs, type Resources } from '../../results/run/index.ts';
 import { type Blocks, chart, type DataTable, paragraph, section, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
-import { AND, joined } from './parts.ts';
+import { AND, joined, roughly } from './parts.ts';
 
 export function chosenIn(plan: Plan): Offer | undefined {
   const { disks, order } = plan.target ?? plan;
@@ -62,7 +62,7 @@ export function presentText(plan: Plan): string | undefined {
 }
 
 function untilText({ nodes, day }: Until): string {
-  const size = nodes !== undefined && `about ${countOf(Number(nodes.toPrecision(2)), 'node')}`;
+  const size = nodes !== undefined && `about ${countOf(roughly(nodes), 'node')}`;
   return joined([size, day?.slice(0, 7)], ' or ');
 }
 
@@ -142,8 +142,8 @@ export function stepsTable(plan: Plan): Blocks {
     rows: steps.map((step) => [
       joined([formatCount(step.iops), names.get(step.iops)], ', '),
       ...(hasPrices ? [money(step.pricePerMonth, plan)] : []),
-      formatMs(Number(step.burstSyncMs.toPrecision(2))),
-      `up to ${formatMs(Number(step.compactionCommitMs.toPrecision(2)))}`,
+      formatMs(roughly(step.burstSyncMs)),
+      `up to ${formatMs(roughly(step.compactionCommitMs))}`,
     ]),
   });
 }

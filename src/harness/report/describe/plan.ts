@@ -34,7 +34,7 @@ import {
 import { growthChart, monthsChart } from '../charts/growth.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
 import { paceText } from './pace.ts';
-import { joined, reasonList } from './parts.ts';
+import { joined, reasonList, roughly } from './parts.ts';
 import { decision, diskChoice, disksFact, shownDisks } from './plan-disks.ts';
 import { machineFact, needsInFull, settingsFact, settingsToPaste, volumeCheck } from './plan-order.ts';
 import { chosenIn, stepsTable, volumeTable, whatMoneyBuys } from './plan-volume.ts';
@@ -177,7 +177,7 @@ function sourcesOf(plan: Plan): Blocks {
 
 function maintenanceText(plan: Plan): string {
   const { databaseBytes, defragmentS, catchUpS, restoreS } = (plan.target ?? plan).order;
-  const time = ({ value }: Estimate): string => formatSeconds(Number(value.toPrecision(2)));
+  const time = ({ value }: Estimate): string => formatSeconds(roughly(value));
   return `In ${plan.horizon.until.slice(0, 7)}, with ${formatBytes(databaseBytes.value)} on the recommended disk, a defragmentation stops a member for about ${time(defragmentS)}, a new member catches up in ${time(catchUpS)}, and a restore takes ${time(restoreS)}.`;
 }
 
@@ -202,7 +202,7 @@ function planHeadline(plan: Plan): string {
 function carriesText(plan: Plan): string | undefined {
   const { nodes, pods, limit } = plan.carries;
   if (nodes.value === 0 || (limit !== 'load' && chosenIn(plan)?.verdict !== 'pass')) return undefined;
-  const round = (value: number): string => formatCount(Number(value.toPrecision(2)));
+  const round = (value: number): string => formatCount(roughly(value));
   const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods of this kind${rangeAside(nodes, round, ' nodes')}`;
   const untested = 'No load of that size was tested.';
   return {
@@ -213,38 +213,31 @@ function carriesText(plan: Plan): string | undefined {
   }[limit];
 }
 
-type Row = readonly [
-  name: string,
-  figure: (one: Plan | NonNullable<Plan['target']>) => Estimate,
-  format: (value: number) => string,
-];
+const bytesPerS = (value: number): string => `${formatBytes(value)}/s`;
 
-const ROWS: readonly Row[] = [
-  ['Database', ({ databaseBytes }) => databaseBytes, formatBytes],
-  ['\u00a0\u00a0objects', ({ liveBytes }) => liveBytes, formatBytes],
-  ['\u00a0\u00a0history', ({ historyBytes }) => historyBytes, formatBytes],
-  ['Memory of a member', ({ memoryBytes }) => memoryBytes, formatBytes],
-  ['Writes', ({ writesPerS }) => writesPerS, formatRate],
-  ['WAL syncs', ({ walSyncsPerS }) => walSyncsPerS, formatRate],
-  ['WAL bytes', ({ walBytesPerS }) => walBytesPerS, (value) => `${formatBytes(value)}/s`],
-  ['Disk writes', ({ diskBytesPerS }) => diskBytesPerS, (value) => `${formatBytes(value)}/s`],
-  ['Disk writes (IOPS)', ({ diskWritesPerS }) => diskWritesPerS, formatCount],
-  ['Leader to members', ({ networkBytesPerS }) => networkBytesPerS, (value) => `${formatBytes(value)}/s`],
-  ['Defragmentation pause', ({ defragmentS }) => defragmentS, (value) => formatMs(1000 * value)],
-  ['Restore from a backup', ({ restoreS }) => restoreS, formatSeconds],
-  ['New member catches up', ({ catchUpS }) => catchUpS, formatSeconds],
-];
+const ROWS = [
+  ['Database', 'databaseBytes', formatBytes],
+  ['\u00a0\u00a0objects', 'liveBytes', formatBytes],
+  ['\u00a0\u00a0history', 'historyBytes', formatBytes],
+  ['Memory of a member', 'memoryBytes', formatBytes],
+  ['Writes', 'writesPerS', formatRate],
+  ['WAL syncs', 'walSyncsPerS', formatRate],
+  ['WAL bytes', 'walBytesPerS', bytesPerS],
+  ['Disk writes', 'diskBytesPerS', bytesPerS],
+  ['Disk writes (IOPS)', 'diskWritesPerS', formatCount],
+  ['Leader to members', 'networkBytesPerS', bytesPerS],
+  ['Defragmentation pause', 'defragmentS', (value: number) => formatMs(1000 * value)],
+  ['Restore from a backup', 'restoreS', formatSeconds],
+  ['New member catches up', 'catchUpS', formatSeconds],
+] as const;
 
 function needsTable(plan: Plan): DataTable {
-  const { target } = plan;
-  const cells = (one: Plan | NonNullable<Plan['target']>, [, figure, format]: Row): string[] => {
-    const value = figure(one);
-    return [format(value.value), rangeText(value, format)];
-  };
-  return {
-    columns: ['', 'Now', 'Range', ...(target === undefined ? [] : ['Then', 'Range'])],
-    rows: ROWS.map((row) => [row[0], ...cells(plan, row), ...(target === undefined ? [] : cells(target, row))]),
-  };
+  const sizes = plan.target === undefined ? [plan] : [plan, plan.target];
+  const rows = ROWS.map(([name, figure, format]) => [
+    name,
+    ...sizes.flatMap((one) => [format(one[figure].value), rangeText(one[figure], format)]),
+  ]);
+  return { columns: ['', 'Now', 'Range', ...(plan.target === undefined ? [] : ['Then', 'Range'])], rows };
 }
 
 const MOST_KINDS = 6;

@@ -9,7 +9,7 @@ import {
 } from '../../results/run/index.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { type Blocks, facts } from '../blocks.ts';
-import { joined, orDash } from './parts.ts';
+import { joined, orDash, roughly } from './parts.ts';
 
 export function capacityFacts(probe: Probe): Blocks {
   const { traits, compaction, database, wear, load } = probe;
@@ -29,10 +29,6 @@ export function capacityParts({ traits, wear }: Probe): (string | undefined)[] {
 
 function speedText(traits: Probe['traits']): string | undefined {
   return traits?.iops ? `${formatCount(roughly(traits.iops))} IOPS, ${formatBytes(traits.bytesPerS)}/s` : undefined;
-}
-
-function roughly(value: number): number {
-  return Number(value.toPrecision(2));
 }
 
 function compactionText({ durationS, share, walFsyncMs, backendCommitMs }: NonNullable<Probe['compaction']>): string {
