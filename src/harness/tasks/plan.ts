@@ -17,7 +17,7 @@ import {
 } from '../capacity/index.ts';
 import { readModel } from '../cluster/index.ts';
 import { modelFromProbe } from '../probe/index.ts';
-import type { ResultOf } from '../report/index.ts';
+import { chosenIn, type ResultOf } from '../report/index.ts';
 import { clusterField, formatBytes, formatSeconds, formatShare } from '../results/run/index.ts';
 import { paceOf } from '../workload/index.ts';
 import { commandText, type TaskContext } from './context.ts';
@@ -63,23 +63,17 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     nowMs: context.clock.wallMs(),
     target: targetOf(cluster, args),
   });
-  const { disks, order } = plan.target ?? plan;
-  const syncMs = disks.find(({ name }) => name === order.disk)?.syncP50Ms;
+  const planned = (plan.target ?? plan).disks.map(({ name }) => name);
   return {
     ...plan,
     warnings: [
       ...plan.warnings,
-      ...(prices
-        ? unusedPrices(
-            prices,
-            disks.map(({ name }) => name),
-          )
-        : []),
+      ...(prices ? unusedPrices(prices, planned) : []),
       ...((args.run ?? (load && (stated.nodes ?? args.whatIf))) && !args.databaseBytes
         ? smallerThanUsual(plan, cluster)
         : []),
     ],
-    ...clusterField(stated, syncMs),
+    ...clusterField(stated, chosenIn(plan)?.syncP50Ms),
     ...(load && args.whatIf === undefined && { profile: load.name }),
     ...(load && paceOf(load.profile)),
     command: commandText(context.argv),

@@ -29,7 +29,7 @@ import { DISTRIBUTION_IDS, DISTRIBUTIONS } from '../../host/distributions.ts';
 import { environmentOf } from '../../host/environment.ts';
 import { sweep, vacate } from '../../host/own-folder.ts';
 import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
-import { render } from '../../report/index.ts';
+import { chosenIn, render } from '../../report/index.ts';
 import { commandText } from '../../tasks/context.ts';
 import {
   givenFlags,
@@ -236,11 +236,8 @@ async function qualifyClasses(given: FleetArguments, context: CommandContext): P
 
 /** The size of the disk to take, because its speed may need more than the data does. */
 function orderedBytes(plan: Plan): number {
-  const { disks, order, diskSizeBytes } = plan.target ?? plan;
-  // Volumes that differ only in size have one name.
-  const named = disks.filter(({ name }) => name === order.disk).sort((a, b) => a.sizeGiB - b.sizeGiB);
-  const chosen = named.find(({ verdict }) => verdict === 'pass') ?? named.find(({ verdict }) => verdict !== 'fail');
-  return chosen === undefined ? diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
+  const chosen = chosenIn(plan);
+  return chosen === undefined ? (plan.target ?? plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
 }
 
 /** Resolves to the exit code. */

@@ -1,7 +1,7 @@
 /** The volume of a plan: whether to keep the user's own, the one order, and what more money buys. */
 import { throughputText } from '../../../common/disk-models/index.ts';
 import type { Offer, Plan } from '../../capacity/index.ts';
-import { MARGIN, raiseBy, lastsUntil, SYNC_MS, type Until } from '../../judge/plan/index.ts';
+import { bestOf, MARGIN, raiseBy, lastsUntil, SYNC_MS, type Until } from '../../judge/plan/index.ts';
 import { countOf, formatBytes, formatCount, formatMs, type Resources } from '../../results/run/index.ts';
 import { type Blocks, chart, type DataTable, paragraph, section, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
@@ -9,7 +9,9 @@ import { AND, joined, roughly } from './parts.ts';
 
 export function chosenIn(plan: Plan): Offer | undefined {
   const { disks, order } = plan.target ?? plan;
-  return disks.find(({ name }) => name === order.disk);
+  // Volumes that differ only in size have one name. An earlier release can have chosen by another rule.
+  const named = disks.filter(({ name }) => name === order.disk);
+  return bestOf(named)[0] ?? named[0];
 }
 
 export function presentIn(plan: Plan): Offer | undefined {
