@@ -7,10 +7,11 @@
  */
 export { answered } from './answer.ts';
 export type { Format } from './blocks.ts';
+export { chosenIn } from './describe/plan-volume.ts';
 export { loadLine } from './describe/run-answer.ts';
 export { probeLine } from './describe/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';
 export { renderAssessmentJUnit, renderGateJUnit } from './junit.ts';
 export { Progress, type ProgressState } from './progress.ts';
-export { render, renderText, RESULT_KINDS, type RenderOptions } from './render.ts';
+export { render, renderText, type RenderOptions } from './render.ts';
 export type { Result, ResultOf } from './result.ts';

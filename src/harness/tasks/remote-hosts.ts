@@ -1,19 +1,12 @@
 /** Options of the commands that work on other hosts, over ssh or in Kubernetes, and how these commands start there. */
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
-import {
-  parseNodeSelector,
-  startOverSsh,
-  type Agent,
-  type ClaimOptions,
-  type KubernetesOptions,
-  type StartedAgents,
-} from '../fleet/index.ts';
+import { startOverSsh, type Agent, type KubernetesOptions, type StartedAgents } from '../fleet/index.ts';
 import { roomFor } from '../judge/disk/volume.ts';
 import { WAL_BUDGETS, type ProbeOptions } from '../probe/index.ts';
 import { profileNames } from '../profiles/load.ts';
 import type { TaskContext } from './context.ts';
 import { hostProgram } from './host-program.ts';
-import { bytes, listOption, option, text, type Values, type Kind } from './options.ts';
+import { bytes, givenFlags, listOption, option, text, type Values, type Kind } from './options.ts';
 import type { ClusterArguments } from './your-cluster.ts';
 
 export const EXECUTABLE_OPTION = option(
@@ -53,15 +46,13 @@ interface HostArguments {
 /** Throws UsageError if --hosts and --kubernetes are combined, or options of Kubernetes, also `others`, stand without it. */
 export function assertPlace(
   args: Values<typeof KUBERNETES_OPTIONS> & { readonly hosts: string | undefined; readonly kubernetes: boolean },
-  others: Readonly<Record<string, string | boolean | undefined>> = {},
+  others: readonly string[] = [],
 ): void {
-  const { hosts, kubernetes, context, kubeconfig, namespace } = args;
+  const { hosts, kubernetes } = args;
   if (hosts !== undefined && kubernetes)
     throw new UsageError('--hosts and --kubernetes cannot be combined: remove one of them');
-  const ofKubernetes = { '--context': context, '--kubeconfig': kubeconfig, '--namespace': namespace, ...others };
-  for (const [flag, value] of Object.entries(ofKubernetes)) {
-    if (value !== undefined && !kubernetes) throw new UsageError(`${flag} needs --kubernetes`);
-  }
+  const [flag] = [...givenFlags(KUBERNETES_OPTIONS, args, 'context', 'kubeconfig', 'namespace'), ...others];
+  if (flag !== undefined && !kubernetes) throw new UsageError(`${flag} needs --kubernetes`);
 }
 
 export function kubernetesOptions(
@@ -165,19 +156,6 @@ export const CLASS_OPTIONS = {
 /** Large enough that no class fails for a size that the user did not choose. */
 export function usualVolumeBytes(quotaBytes: number = 0): number {
   return Math.max(USUAL_VOLUME_GIB, Math.ceil(roomFor(quotaBytes) / USABLE_SHARE / GIB)) * GIB;
-}
-
-interface ClassArguments extends Values<typeof CLASS_OPTIONS> {
-  readonly nodeSelector: string | undefined;
-  readonly tolerate: readonly string[];
-}
-
-export function claimsOf(
-  { storageClasses, nodeSelector, tolerate }: ClassArguments,
-  volumeBytes: number,
-): ClaimOptions {
-  const nodes = nodeSelector === undefined ? [] : parseNodeSelector(nodeSelector);
-  return { classes: storageClasses, volumeBytes, nodes, tolerated: tolerate };
 }
 
 interface ProbeArguments extends ClusterArguments {

@@ -28,10 +28,11 @@ import {
 import { DISTRIBUTION_IDS, DISTRIBUTIONS } from '../../host/distributions.ts';
 import { environmentOf } from '../../host/environment.ts';
 import { sweep, vacate } from '../../host/own-folder.ts';
-import { parseBudget, WAL_BUDGETS } from '../../probe/index.ts';
-import { render } from '../../report/index.ts';
+import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
+import { chosenIn, render } from '../../report/index.ts';
 import { commandText } from '../../tasks/context.ts';
 import {
+  givenFlags,
   grouped,
   listOption,
   oneOf,
@@ -51,7 +52,6 @@ import { describedLoad } from '../../tasks/probed-load.ts';
 import { type ClusterArguments, isCount, OF_LOAD, without } from '../../tasks/your-cluster.ts';
 import {
   assertPlace,
-  claimsOf,
   CLASS_OPTIONS,
   EXECUTABLE_OPTION,
   KUBERNETES_OPTIONS,
@@ -187,23 +187,16 @@ export const fleetCommand = defineCommand({
       stdout.write(printedJob(without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, refusal)));
       return EXIT.done;
     }
-    const load = describedLoad(args, context);
+    const options = probeOptions(args, context);
     const startedAt = new Date(clock.wallMs()).toISOString();
     const path = args.kubernetes ? MOUNT : args.path;
     const { agents, failed, close } = args.kubernetes
       ? await startPods(args, context)
       : await startOnHosts(args, context);
     try {
-      const options = {
-        path,
-        budget: args.budget,
-        isStrict: args.strictCommits,
-        requireMount: args.requireMount,
-        ...load,
-        ...definedOf({ durationS: args.durationS }),
-      };
+      const probe = { path, requireMount: args.requireMount, ...options };
       return await measureAndPrint(args, context, startedAt, async (environment, limits) => {
-        const plan = { probe: options, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
+        const plan = { probe, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
         const measurement = await probeFleet(agents, plan, environment);
         return fleetDocument({ ...measurement, hosts: [...measurement.hosts, ...failed] }, limits);
       });
@@ -213,41 +206,38 @@ export const fleetCommand = defineCommand({
   },
 });
 
+function probeOptions(args: FleetArguments, context: CommandContext): Omit<ProbeOptions, 'path'> {
+  const { budget, strictCommits, durationS } = args;
+  return { budget, isStrict: strictCommits, ...describedLoad(args, context), ...definedOf({ durationS }) };
+}
+
 async function qualifyClasses(given: FleetArguments, context: CommandContext): Promise<number> {
   const args = without(given, ['peerRttMs'], context, (flag) => notForClasses(flag, ALTERNATIVES));
   // Also for the printed Jobs: a wrong profile should show here, and not in the log of a pod.
-  const load = describedLoad(args, context);
+  const probe = probeOptions(args, context);
   const plan = args.plan === undefined ? undefined : readPlan(args.plan, context);
-  const claims = claimsOf(
-    args,
-    args.volumeBytes ?? (plan && orderedBytes(plan)) ?? usualVolumeBytes(load.database?.quotaBytes),
-  );
+  const claims = {
+    ...kubernetesOptions(args, context),
+    classes: args.storageClasses,
+    volumeBytes: args.volumeBytes ?? (plan && orderedBytes(plan)) ?? usualVolumeBytes(probe.database?.quotaBytes),
+    nodes: args.nodeSelector === undefined ? [] : parseNodeSelector(args.nodeSelector),
+    tolerated: args.tolerate,
+  };
   if (args.printYaml) {
-    context.stdout.write(
-      printedClassJobs({ ...kubernetesOptions(args, context), ...claims }, probeFlags(args), args.durationS),
-    );
+    context.stdout.write(printedClassJobs(claims, probeFlags(args), args.durationS));
     return EXIT.done;
   }
-  const probe = {
-    budget: args.budget,
-    isStrict: args.strictCommits,
-    ...load,
-    ...definedOf({ durationS: args.durationS }),
-  };
   const startedAt = new Date(context.clock.wallMs()).toISOString();
   return measureAndPrint(args, context, startedAt, async (environment, limits) => {
-    const classes = await probeClasses({ ...kubernetesOptions(args, context), ...claims }, probe, environment);
+    const classes = await probeClasses(claims, probe, environment);
     return classesDocument(classes, claims.volumeBytes, limits);
   });
 }
 
 /** The size of the disk to take, because its speed may need more than the data does. */
 function orderedBytes(plan: Plan): number {
-  const { disks, order, diskSizeBytes } = plan.target ?? plan;
-  // Volumes that differ only in size have one name.
-  const named = disks.filter(({ name }) => name === order.disk).sort((a, b) => a.sizeGiB - b.sizeGiB);
-  const chosen = named.find(({ verdict }) => verdict === 'pass') ?? named.find(({ verdict }) => verdict !== 'fail');
-  return chosen === undefined ? diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
+  const chosen = chosenIn(plan);
+  return chosen === undefined ? (plan.target ?? plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
 }
 
 /** Resolves to the exit code. */
@@ -293,18 +283,14 @@ async function cleanAtEnd(folder: string | undefined, { clock, signal, progress 
 
 /** Throws UsageError for options that contradict each other. */
 function assertCombination(args: FleetArguments, { presetFlags = [] }: CommandContext): void {
-  const { kubernetes, tolerate, printYaml, storageClasses } = args;
+  const { kubernetes, printYaml, storageClasses } = args;
   if (storageClasses.length > 0) {
     const found = againstClasses(args).find(([flag, isGiven]) => isGiven && !presetFlags.includes(flag));
     if (found !== undefined) throw new UsageError(notForClasses(found[0], found[2]));
   } else if (args.volumeBytes !== undefined && !presetFlags.includes('--volume-size')) {
     throw new UsageError('--volume-size is the size of a claim: add --storage-class NAME, or remove --volume-size');
   }
-  assertPlace(args, {
-    '--storage-class': storageClasses[0],
-    '--tolerate': tolerate[0],
-    '--print-yaml': printYaml || undefined,
-  });
+  assertPlace(args, givenFlags(OPTIONS, args, 'storageClasses', 'tolerate', 'printYaml'));
   if (printYaml && args.plan !== undefined)
     throw new UsageError('a printed Job cannot read --plan: remove it, or --print-yaml');
   if (kubernetes && args.requireMount)

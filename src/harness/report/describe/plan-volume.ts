@@ -1,15 +1,17 @@
 /** The volume of a plan: whether to keep the user's own, the one order, and what more money buys. */
 import { throughputText } from '../../../common/disk-models/index.ts';
 import type { Offer, Plan } from '../../capacity/index.ts';
-import { MARGIN, raiseBy, lastsUntil, SYNC_MS, type Until } from '../../judge/plan/index.ts';
+import { bestOf, MARGIN, raiseBy, lastsUntil, SYNC_MS, type Until } from '../../judge/plan/index.ts';
 import { countOf, formatBytes, formatCount, formatMs, type Resources } from '../../results/run/index.ts';
 import { type Blocks, chart, type DataTable, paragraph, section, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
-import { AND, joined } from './parts.ts';
+import { AND, joined, roughly } from './parts.ts';
 
 export function chosenIn(plan: Plan): Offer | undefined {
   const { disks, order } = plan.target ?? plan;
-  return disks.find(({ name }) => name === order.disk);
+  // Volumes that differ only in size have one name. An earlier release can have chosen by another rule.
+  const named = disks.filter(({ name }) => name === order.disk);
+  return bestOf(named)[0] ?? named[0];
 }
 
 export function presentIn(plan: Plan): Offer | undefined {
@@ -62,7 +64,7 @@ export function presentText(plan: Plan): string | undefined {
 }
 
 function untilText({ nodes, day }: Until): string {
-  const size = nodes !== undefined && `about ${countOf(Number(nodes.toPrecision(2)), 'node')}`;
+  const size = nodes !== undefined && `about ${countOf(roughly(nodes), 'node')}`;
   return joined([size, day?.slice(0, 7)], ' or ');
 }
 
@@ -142,8 +144,8 @@ export function stepsTable(plan: Plan): Blocks {
     rows: steps.map((step) => [
       joined([formatCount(step.iops), names.get(step.iops)], ', '),
       ...(hasPrices ? [money(step.pricePerMonth, plan)] : []),
-      formatMs(Number(step.burstSyncMs.toPrecision(2))),
-      `up to ${formatMs(Number(step.compactionCommitMs.toPrecision(2)))}`,
+      formatMs(roughly(step.burstSyncMs)),
+      `up to ${formatMs(roughly(step.compactionCommitMs))}`,
     ]),
   });
 }
