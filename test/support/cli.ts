@@ -28,6 +28,7 @@ export async function runCli(
     version: '0.0.0-test',
     env: options.env ?? {},
     timeCpu: options.timeCpu ?? (() => ({ meanMs: 0.51, p50Ms: 0.5, stdDevMs: 0.05 })),
+    warmUpS: 0.2,
     signal: options.signal ?? new AbortController().signal,
   });
   return { exitCode, stdout: stdout.text, stderr: stderr.text };

@@ -65,7 +65,7 @@ export const COMMANDS: readonly Command[] = [
 /** Runs one command line. Never throws and never exits the process. */
 export async function runProgram(
   argv: readonly string[],
-  context: CliContext & Pick<TaskContext, 'timeCpu'>,
+  context: CliContext & Pick<TaskContext, 'timeCpu' | 'warmUpS'>,
   commands = COMMANDS,
 ): Promise<number> {
   try {

@@ -15,6 +15,8 @@ export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version'
   readonly clock: Clock;
   /** In place of the CPU suite, which takes half a second. */
   readonly timeCpu?: () => SuiteTimes;
+  /** Shortens the warm-up of started members, for tests that judge no speed. */
+  readonly warmUpS?: number;
   readonly log: Logger;
   readonly progress: Pick<Progress, 'update' | 'note' | 'done'>;
 }

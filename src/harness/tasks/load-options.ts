@@ -137,7 +137,7 @@ async function startTargetFor(
   given: TargetSpec,
   upkeep: Upkeep | undefined,
   args: LoadArguments,
-  { clock, signal, log, progress }: TaskContext,
+  { clock, signal, log, progress, warmUpS }: TaskContext,
 ): Promise<Target> {
   const { databaseBytes: sizeBytes = 0, backup } = args;
   const spec = given.kind === 'endpoints' ? given : specFor(profile, given, args);
@@ -153,7 +153,7 @@ async function startTargetFor(
   // etcd needs no warm-up, which would take the free pages of the backup.
   if (backup === undefined || kind === 'bundled') {
     progress.update({ phase: 'warming up the members', elapsedS: 0 });
-    const failure = await warmUp(target, { clock, signal });
+    const failure = await warmUp(target, { clock, signal, warmUpS });
     log.info('warmed up the members', { failure });
   }
   const directory = realpathSync(target.members[0]!.dataDir!);

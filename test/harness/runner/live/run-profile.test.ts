@@ -111,7 +111,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
   });
 
   it('finds no fault when three generators write the same few objects', async () => {
-    const { audit } = await run('', { profile: fewPods({}), workers: 3 });
+    const { audit } = await run('steady-state', { profile: fewPods({}), workers: 3 });
     expect(audit).toEqual({ ...CLEAN_AUDIT, acknowledgedWrites: audit!.acknowledgedWrites });
   });
 
@@ -122,10 +122,10 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
       await compactHistory(control);
       return this.run(startMs);
     });
-    const { audit, warnings } = await run('', { profile });
+    const { audit, warnings } = await run('steady-state', { profile });
     expect(audit?.violations).toEqual([]);
     expect(warnings.map(({ code }) => code)).toEqual(['watch-overtaken']);
-    expect((await run('', { profile })).warnings).toEqual([]);
+    expect((await run('steady-state', { profile })).warnings).toEqual([]);
   });
 
   it('sends the same requests and writes the same keys with both clients', async () => {
