@@ -10,19 +10,21 @@ import { attempt } from '../host/tree.ts';
 
 const POLL_MS = 50;
 const HEALTH_TIMEOUT_MS = 2_000;
+/** Assumed: even on a slow disk, three new members elect a leader within a few seconds. */
+export const READY_TIMEOUT_MS = 30_000;
 
 export interface ReadyOptions {
   readonly clock: Clock;
-  readonly readyTimeoutMs: number;
-  readonly signal: AbortSignal | undefined;
+  readonly readyTimeoutMs?: number;
+  readonly signal?: AbortSignal;
   /** A member with a NOSPACE alarm counts as healthy. */
   readonly allowsNoSpace?: boolean | undefined;
 }
 
 /** Resolves when the member is healthy. Throws OperationError with its last log lines if it ends or takes too long. */
 export async function awaitHealthy(
-  member: Pick<MemberProcess, 'clientUrl' | 'assertRunning' | 'logText'>,
-  { clock, readyTimeoutMs, signal, allowsNoSpace }: ReadyOptions,
+  member: MemberProcess,
+  { clock, readyTimeoutMs = READY_TIMEOUT_MS, signal, allowsNoSpace }: ReadyOptions,
   tls?: TlsOptions,
 ): Promise<void> {
   const url = `${member.clientUrl}/health${allowsNoSpace ? '?exclude=NOSPACE' : ''}`;
@@ -30,7 +32,7 @@ export async function awaitHealthy(
   let last = 'no answer';
   while (clock.nowMs() < untilMs) {
     signal?.throwIfAborted();
-    member.assertRunning();
+    if (member.failure !== undefined) throw new OperationError(member.failure);
     try {
       const answer = await httpGet(url, HEALTH_TIMEOUT_MS, tls);
       if (answer.status === 200 && answer.body.includes('"true"')) return;
@@ -112,14 +114,10 @@ export async function httpGet(...args: Parameters<typeof getRequest>): Promise<H
   return { status, body: body.toString('utf8') };
 }
 
-export function httpGetBytes(
-  url: string,
-  timeoutMs: number,
-  tls?: TlsOptions,
-  options?: GetOptions,
-): Promise<HttpAnswer<Buffer>> {
+export function httpGetBytes(...args: Parameters<typeof getRequest>): Promise<HttpAnswer<Buffer>> {
+  const [url] = args;
   return new Promise((resolve, reject) => {
-    const request = getRequest(url, timeoutMs, tls, options);
+    const request = getRequest(...args);
     request.once('error', reject);
     request.once('response', (response) => {
       const parts: Buffer[] = [];

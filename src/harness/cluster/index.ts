@@ -9,13 +9,13 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ApiError } from '../../common/api/index.ts';
-import type { Clock } from '../../common/base/clock.ts';
+import { formatAddress } from '../../common/base/network.ts';
 import { compiledEntry } from '../../common/platform/process.ts';
 import { isModelFile, readDiskModel } from '../../common/disk-models/model-file.ts';
 import type { DiskModel } from '../../common/disk-models/index.ts';
 import { assertProgram } from './member-process.ts';
 import { otherMembers } from './other-members.ts';
-import { spawnCluster, type PrepareMember, type SpawnOptions } from './spawned.ts';
+import { spawnCluster, type StartOptions } from './spawned.ts';
 import type { Target, TargetSpec } from './target.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { type ControlOptions, EndpointError, parseEndpoint, withControl } from './control/index.ts';
@@ -33,21 +33,7 @@ export { httpGet } from './http.ts';
 export { releasedEtcd, RELEASES_URL } from './release.ts';
 export type { ListedRange, Member, MemberFaults, StartedSpec, Target, TargetSpec } from './target.ts';
 
-/** Assumed: even on a slow disk, three new members elect a leader within a few seconds. */
-const READY_TIMEOUT_MS = 30_000;
 const ENDPOINT_TIMEOUT_MS = 5_000;
-
-export interface StartOptions {
-  readonly clock: Clock;
-  readonly signal?: AbortSignal;
-  readonly readyTimeoutMs?: number;
-  /** Fills the data directory of a member before its first start. */
-  readonly prepare?: PrepareMember;
-  /** The members will hold the user's data: they use TLS, and errors quote only fixed words of their logs. */
-  readonly holdsSecrets?: boolean;
-  /** A member with a NOSPACE alarm counts as healthy. */
-  readonly allowsNoSpace?: boolean;
-}
 
 /** In MiB. With Node's default of 16, each member takes 25 MiB more, and is not faster. */
 const YOUNG_GENERATION = '--max-semi-space-size=2';
@@ -59,17 +45,21 @@ const YOUNG_GENERATION = '--max-semi-space-size=2';
  */
 const EARLY_COMPILER = process.versions.node.startsWith('20.') ? ['--interrupt-budget=20000', '--v8-pool-size=1'] : [];
 
-export function startTarget(spec: TargetSpec, options: StartOptions): Promise<Target> {
-  const { clock, signal, prepare, holdsSecrets, allowsNoSpace } = options;
-  const readyTimeoutMs = options.readyTimeoutMs ?? READY_TIMEOUT_MS;
+export async function startTarget(spec: TargetSpec, options: StartOptions): Promise<Target> {
   if (spec.kind === 'endpoints') return useEndpoints(spec.connection, options.readyTimeoutMs ?? ENDPOINT_TIMEOUT_MS);
-  const { members, flags = [], dataRoot, linkRttMs, auth } = spec;
-  const cluster = { members, flags, dataRoot, linkRttMs, auth, tls: spec.tls || holdsSecrets };
-  const shared = { ...cluster, clock, readyTimeoutMs, signal, prepare, holdsSecrets, allowsNoSpace };
-  if (spec.kind === 'etcd') return spawnCluster({ ...shared, kind: 'etcd', file: spec.binary, leadingArgs: [] });
-  const node = { file: process.execPath, leadingArgs: [YOUNG_GENERATION, ...EARLY_COMPILER, memberProgram(), 'serve'] };
-  const bundled = { ...shared, ...node, kind: 'bundled', firstPort: spec.firstPort } as const;
-  return spec.diskModel === undefined ? spawnCluster(bundled) : spawnModelled(bundled, spec.diskModel);
+  if (spec.kind === 'etcd') return spawnCluster([spec.binary], spec, options);
+  const program = [process.execPath, YOUNG_GENERATION, ...EARLY_COMPILER, memberProgram(), 'serve'] as const;
+  const { diskModel, flags = [] } = spec;
+  if (diskModel === undefined) return spawnCluster(program, spec, options);
+  // Read here too, so that a wrong model is refused before anything starts, and for its name in the Run.
+  const { name, confidence, objection } = readModel(diskModel);
+  const flag = `--experiment-disk-model=${isModelFile(diskModel) ? resolve(diskModel) : diskModel}`;
+  return {
+    ...(await spawnCluster(program, { ...spec, flags: [...flags, flag] }, options)),
+    diskModel: name,
+    diskModelConfidence: confidence,
+    ...(objection?.verdict === 'fail' && { diskModelFault: { text: objection.text, profile: objection.profile } }),
+  };
 }
 
 /** `main.js` starts a member too, but takes longer. */
@@ -86,18 +76,6 @@ export async function checkTarget(spec: TargetSpec): Promise<void> {
   if (spec.kind === 'endpoints') await useEndpoints(spec.connection, ENDPOINT_TIMEOUT_MS);
   else if (spec.kind === 'etcd') await assertProgram(spec.binary);
   else if (spec.diskModel !== undefined) readModel(spec.diskModel);
-}
-
-async function spawnModelled(options: SpawnOptions, text: string): Promise<Target> {
-  // Read here too, so that a wrong model is refused before anything starts, and for its name in the Run.
-  const { name, confidence, objection } = readModel(text);
-  const flag = `--experiment-disk-model=${isModelFile(text) ? resolve(text) : text}`;
-  return {
-    ...(await spawnCluster({ ...options, flags: [...options.flags, flag] })),
-    diskModel: name,
-    diskModelConfidence: confidence,
-    ...(objection?.verdict === 'fail' && { diskModelFault: { text: objection.text, profile: objection.profile } }),
-  };
 }
 
 export function readModel(text: string): DiskModel {
@@ -163,16 +141,17 @@ function presentSettings(installations: readonly Installation[]): Settings {
   });
 }
 
-export function endpointUrls({ endpoints, tls }: ControlOptions): string[] {
-  return endpoints.map((endpoint) => urlOf(endpoint, tls !== undefined));
-}
-
 /** Without a scheme in the endpoint, the TLS options decide between http and https. */
-function urlOf(endpoint: ControlOptions['endpoints'][number], withTls: boolean): string {
-  const { text, address, secure } = typeof endpoint === 'string' ? parseEndpoint(endpoint) : endpoint;
-  if ('path' in address) {
-    throw new UsageError(`endpoint '${text}' is a unix socket, but a load needs TCP: give host:port`);
-  }
-  const host = address.host.includes(':') ? `[${address.host}]` : address.host;
-  return `${(secure ?? withTls) ? 'https' : 'http'}://${host}:${address.port}`;
+export function endpointUrls({ endpoints, tls }: ControlOptions): string[] {
+  return endpoints.map((endpoint) => {
+    const {
+      text,
+      address,
+      secure = tls !== undefined,
+    } = typeof endpoint === 'string' ? parseEndpoint(endpoint) : endpoint;
+    if ('path' in address) {
+      throw new UsageError(`endpoint '${text}' is a unix socket, but a load needs TCP: give host:port`);
+    }
+    return `${secure ? 'https' : 'http'}://${formatAddress(address)}`;
+  });
 }

@@ -47,12 +47,13 @@ export class MemberProcess implements Member {
   readonly dataDir: string;
   /** For its next start. */
   readonly moreArgs: string[] = [];
+  /** Why the process ended unexpectedly. */
+  failure: string | undefined;
   private readonly command: MemberCommand;
   private child: ReturnType<typeof spawn> | undefined;
   private ended: Promise<void> = Promise.resolve();
   private log: string[] = [];
   private expected = true;
-  private unexpectedEnd: string | undefined;
 
   constructor(command: MemberCommand) {
     this.command = command;
@@ -66,15 +67,10 @@ export class MemberProcess implements Member {
     return this.child?.pid;
   }
 
-  /** Why the process ended unexpectedly. */
-  get failure(): string | undefined {
-    return this.unexpectedEnd;
-  }
-
   start(): void {
     const { file, args, terminateMs = DEFAULT_TERMINATE_MS } = this.command;
     this.expected = false;
-    this.unexpectedEnd = undefined;
+    this.failure = undefined;
     this.log = [];
     const child = spawn(file, [...args, ...this.moreArgs], terminateMs);
     this.child = child;
@@ -93,21 +89,16 @@ export class MemberProcess implements Member {
       stream.setEncoding('utf8');
       stream.on('data', (text: string) => this.keep(text));
     }
-    this.ended = child.then(
-      (result) => {
-        const startError = START_ERRORS[errorCode(result) ?? ''];
-        if (startError !== undefined) {
-          this.gone();
-          this.unexpectedEnd = `${this.name}: cannot start ${file}: ${startError}`;
-          return;
-        }
-        const how = result.signal === undefined ? `exit code ${result.exitCode ?? '?'}` : `signal ${result.signal}`;
-        this.end(
-          result.failed && result.exitCode === undefined && result.signal === undefined ? errorMessage(result) : how,
-        );
-      },
-      (error: unknown) => this.end(errorMessage(error)),
-    );
+    this.ended = child.then((result) => {
+      this.child = undefined;
+      this.command.onProcess?.();
+      const { signal, exitCode } = result;
+      const exit = exitCode === undefined ? errorMessage(result) : `exit code ${exitCode}`;
+      const how = signal === undefined ? exit : `signal ${signal}`;
+      const startError = START_ERRORS[errorCode(result) ?? ''];
+      if (startError !== undefined) this.failure = `${this.name}: cannot start ${file}: ${startError}`;
+      else if (!this.expected) this.failure = `${this.name} (${file}) ended: ${how}; ${this.logText()}`;
+    });
   }
 
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
@@ -150,21 +141,6 @@ export class MemberProcess implements Member {
       .slice(-LOG_LINES_IN_ERROR);
     if (shown.length === 0) return 'its log is not shown, because it can name keys of the backup';
     return `its log says: ${[...new Set(shown)].join(' | ')}`;
-  }
-
-  /** Throws OperationError if the process has ended unexpectedly. */
-  assertRunning(): void {
-    if (this.unexpectedEnd !== undefined) throw new OperationError(this.unexpectedEnd);
-  }
-
-  private gone(): void {
-    this.child = undefined;
-    this.command.onProcess?.();
-  }
-
-  private end(how: string): void {
-    this.gone();
-    if (!this.expected) this.unexpectedEnd = `${this.name} (${this.command.file}) ended: ${how}; ${this.logText()}`;
   }
 
   private keep(text: string): void {

@@ -6,12 +6,12 @@ import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
 import { MemberProcess } from './member-process.ts';
 import { freePorts, portsFrom } from './ports.ts';
-import { awaitHealthy, type ReadyOptions, versionAt } from './http.ts';
+import { awaitHealthy, READY_TIMEOUT_MS, type ReadyOptions, versionAt } from './http.ts';
 import { copyData } from './copy-data.ts';
-import type { MemberData, MemberFaults, Target } from './target.ts';
+import type { MemberData, MemberFaults, StartedSpec, Target } from './target.ts';
 import { formatBytes, type Settings } from '../results/run/index.ts';
 import { makeOwnFolder, type OwnFolder } from '../host/own-folder.ts';
-import { makeAuth, type TokenKind } from './auth.ts';
+import { makeAuth } from './auth.ts';
 import { makeCertificates } from './certificates.ts';
 import { startLinks, type Links } from './links.ts';
 import { startWatchdog } from './watchdog.ts';
@@ -24,26 +24,23 @@ export type PrepareMember = (member: {
   readonly watch: (pid: number | undefined) => void;
 }) => Promise<void>;
 
-export interface SpawnOptions extends ReadyOptions {
-  readonly kind: 'bundled' | 'etcd';
-  /** The program, and its arguments before the flags of the member. */
-  readonly file: string;
-  readonly leadingArgs: readonly string[];
-  readonly members: number;
-  readonly flags: readonly string[];
-  readonly dataRoot: string | undefined;
-  /** The client port of the first member; by default the members get free ports. */
-  readonly firstPort?: number | undefined;
-  readonly tls?: boolean | undefined;
-  readonly auth?: TokenKind | undefined;
-  readonly linkRttMs?: number | undefined;
-  readonly prepare?: PrepareMember | undefined;
-  readonly holdsSecrets?: boolean | undefined;
+export interface StartOptions extends ReadyOptions {
+  /** Fills the data directory of a member before its first start. */
+  readonly prepare?: PrepareMember;
+  /** The members will hold the user's data: they use TLS, and errors quote only fixed words of their logs. */
+  readonly holdsSecrets?: boolean;
 }
 
-export async function spawnCluster(options: SpawnOptions): Promise<Target> {
-  const { kind, readyTimeoutMs, flags, linkRttMs } = options;
-  const folder = newDataDirectory(options.dataRoot ?? tmpdir());
+/** `program` is its file, and its arguments before the flags of the member. */
+export async function spawnCluster(
+  program: readonly [string, ...string[]],
+  spec: StartedSpec,
+  options: StartOptions,
+): Promise<Target> {
+  const [file, ...leadingArgs] = program;
+  const { kind, flags = [], linkRttMs } = spec;
+  const { clock, readyTimeoutMs = READY_TIMEOUT_MS, prepare, holdsSecrets } = options;
+  const folder = newDataDirectory(spec.dataRoot ?? tmpdir());
   const root = folder.directory;
   const watchdog = startWatchdog(root);
   const members: MemberProcess[] = [];
@@ -66,15 +63,30 @@ export async function spawnCluster(options: SpawnOptions): Promise<Target> {
     })());
 
   try {
-    const certificates = options.tls ? await makeCertificates(root, options.clock.wallMs()) : undefined;
+    const certificates = spec.tls || holdsSecrets ? await makeCertificates(root, clock.wallMs()) : undefined;
     const tls = certificates?.client;
     const awaitReady = (member: MemberProcess): Promise<void> => awaitHealthy(member, options, tls);
-    const plans = await planCluster(options, root);
+    const plans = await planMembers(spec, root, tls ? 'https' : 'http');
     const routes = plans.map(({ peerUrl, listenPeerUrl }) => ({ from: portOf(peerUrl), to: portOf(listenPeerUrl) }));
     if (linkRttMs !== undefined) links = await startLinks({ rttMs: linkRttMs, routes });
-    const auth = options.auth && makeAuth(options.auth, root);
+    const auth = spec.auth && makeAuth(spec.auth, root);
     const allFlags = [...(certificates?.flags ?? []), ...(auth?.flags ?? []), ...flags];
-    await startMembers({ ...options, flags: allFlags }, plans, members, watch);
+    for (const plan of plans) {
+      // etcd warns about a data directory that other users can read.
+      mkdirSync(plan.dataDir, { mode: 0o700 });
+      const own = memberFlags(plan, plans, allFlags);
+      await prepare?.({ dataDir: plan.dataDir, flags: own, watch });
+      const member = new MemberProcess({
+        ...plan,
+        file,
+        args: [...leadingArgs, ...own],
+        holdsSecrets,
+        onProcess: watch,
+      });
+      // Before it starts, so that a failure stops those already running.
+      members.push(member);
+      member.start();
+    }
     await Promise.all(members.map(awaitReady));
     const version = await versionAt(members[0]!.clientUrl, readyTimeoutMs, tls);
     const endpoints = members.map((member) => new URL(member.clientUrl).host);
@@ -136,40 +148,8 @@ function newDataDirectory(parent: string): OwnFolder {
   }
 }
 
-async function planCluster({ members, firstPort, tls, linkRttMs }: SpawnOptions, root: string): Promise<MemberPlan[]> {
-  const count = (linkRttMs === undefined ? 2 : 3) * members;
-  const ports = firstPort === undefined ? await freePorts(count) : await portsFrom(firstPort, count);
-  return planMembers(members, ports, root, tls ? 'https' : 'http');
-}
-
 function portOf(url: string): number {
   return Number(new URL(url).port);
-}
-
-/** Adds each member to `members` before it starts, so that a failure stops those already running. */
-async function startMembers(
-  options: SpawnOptions,
-  plans: readonly MemberPlan[],
-  members: MemberProcess[],
-  watch: (other?: number) => void,
-): Promise<void> {
-  for (const plan of plans) {
-    // etcd warns about a data directory that other users can read.
-    mkdirSync(plan.dataDir, { mode: 0o700 });
-    const flags = memberFlags(plan, plans, options.flags);
-    await options.prepare?.({ dataDir: plan.dataDir, flags, watch });
-    const member = new MemberProcess({
-      name: plan.name,
-      file: options.file,
-      args: [...options.leadingArgs, ...flags],
-      clientUrl: plan.clientUrl,
-      dataDir: plan.dataDir,
-      holdsSecrets: options.holdsSecrets,
-      onProcess: watch,
-    });
-    members.push(member);
-    member.start();
-  }
 }
 
 function faultsOf(
@@ -243,8 +223,12 @@ interface MemberPlan {
   readonly listenPeerUrl: string;
 }
 
-/** Plans `count` members with two ports each. Any further ports are those of their links. */
-export function planMembers(count: number, ports: readonly number[], root: string, scheme = 'http'): MemberPlan[] {
+/** Each member has two ports. Any further ports are those of their links. */
+async function planMembers(spec: StartedSpec, root: string, scheme: string): Promise<MemberPlan[]> {
+  const count = spec.members;
+  const needed = (spec.linkRttMs === undefined ? 2 : 3) * count;
+  const firstPort = spec.kind === 'bundled' ? spec.firstPort : undefined;
+  const ports = firstPort === undefined ? await freePorts(needed) : await portsFrom(firstPort, needed);
   return Array.from({ length: count }, (_, i) => ({
     name: `member-${i + 1}`,
     dataDir: join(root, `member-${i + 1}`),
@@ -255,7 +239,7 @@ export function planMembers(count: number, ports: readonly number[], root: strin
 }
 
 /** The flags of one member, the same for etcd and the bundled server. */
-export function memberFlags(member: MemberPlan, all: readonly MemberPlan[], more: readonly string[]): string[] {
+function memberFlags(member: MemberPlan, all: readonly MemberPlan[], more: readonly string[]): string[] {
   return [
     `--name=${member.name}`,
     `--data-dir=${member.dataDir}`,
