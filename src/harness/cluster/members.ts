@@ -1,5 +1,6 @@
 /** Who the members of a running cluster are, and which of them run on this machine. */
 import { realpathSync } from 'node:fs';
+import type { Message } from '../../common/api/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { localUrl } from '../host/etcd-settings.ts';
 import { volumeFacts, type Tree } from '../host/index.ts';
@@ -7,78 +8,74 @@ import { installationAt } from '../host/installation.ts';
 import type { MemberInfo } from '../judge/diagnosis/schema.ts';
 import { type ControlClient, type ControlOptions, withControl } from './control/index.ts';
 import { leaderlessMembers } from './leaderless.ts';
+import type { StoredMember } from './stored-members.ts';
 import { attempt } from '../host/tree.ts';
+
+export interface ListedMember extends StoredMember {
+  /** Empty for a member that has never started. */
+  readonly endpoint: string;
+}
 
 /** All members of the cluster, also those that were not named. A named endpoint is used as it was written. */
 export async function findMembers(connection: ControlOptions, tree: Tree): Promise<MemberInfo[]> {
-  try {
-    return await askMembers(connection, tree);
-  } catch (error) {
-    const members = await leaderlessMembers(connection, tree);
-    if (members === undefined) throw error;
-    return members.map(({ name, endpoint, id, isLearner }) => ({
-      name,
-      endpoint,
-      id,
-      isLearner,
-      ...definedOf({ local: localMember(tree, endpoint) }),
-    }));
-  }
+  const members = await askMembers(connection).catch(async (error: unknown) => {
+    const stored = await leaderlessMembers(connection, tree);
+    if (stored === undefined) throw error;
+    return stored.map(({ name, endpoint, id, isLearner }) => ({ name, endpoint, id, isLearner }));
+  });
+  return members.map((member) => ({
+    ...member,
+    ...definedOf({ local: localMember(tree, urlOf(member.endpoint, connection.tls !== undefined)) }),
+  }));
 }
 
 /** The same from gRPC alone. */
-export async function askMembers(connection: ControlOptions, tree: Tree): Promise<MemberInfo[]> {
-  return withControl(connection, async (control) => {
-    const named = await Promise.all(
-      control.endpoints.map(async ({ text: endpoint }) => ({ endpoint, ...(await statusOf(control, endpoint)) })),
-    );
-    const failure = named.find(({ error }) => error !== undefined)?.error;
-    if (named.every(({ error }) => error !== undefined)) throw failure;
-    // A member answers this from its own data, so it works without a leader.
-    const { members } = await control.memberList({ linearizable: false });
-    const known = members.flatMap(({ id, name, clientUrls, isLearner }) => {
-      const answered = named.find((one) => one.id === id);
-      const endpoint = answered?.endpoint ?? clientUrls[0];
-      return endpoint === undefined
-        ? []
-        : [{ name: name || id.toString(16), endpoint, id: id.toString(16), isLearner, version: answered?.version }];
-    });
-    // A member can have other addresses than its own list says. So a silent endpoint is one of the members that did not answer, if any.
-    const isComplete = members.every(({ id }) => named.some((one) => one.id === id));
-    const silent = named
-      .filter(({ error }) => error !== undefined && isComplete)
-      .map(({ endpoint }) => ({ name: endpoint, endpoint, version: undefined }));
-    const found = await Promise.all(
-      [...known, ...silent].map(async ({ version, ...member }) => ({
-        ...member,
-        ...definedOf({
-          version: version ?? (await versionAt(member.endpoint, connection)),
-          local: localMember(tree, urlOf(member.endpoint, connection.tls !== undefined)),
-        }),
-      })),
-    );
-    return found.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+async function askMembers(connection: ControlOptions): Promise<MemberInfo[]> {
+  const { members, silent, statuses } = await withControl(connection, listMembers);
+  const known = members
+    .filter(({ endpoint }) => endpoint !== '')
+    .map(({ id, name, endpoint, isLearner }) => ({ name: name || id, endpoint, id, isLearner }));
+  const found = await Promise.all(
+    [...known, ...silent.map((endpoint) => ({ name: endpoint, endpoint }))].map(async (member) => {
+      const status =
+        statuses.get(member.endpoint) ??
+        (await withControl({ ...connection, endpoints: [member.endpoint] }, (control) =>
+          control.status({}).catch(() => undefined),
+        ));
+      return { ...member, ...definedOf({ version: status?.version }) };
+    }),
+  );
+  return found.sort(byName);
+}
+
+interface Listing {
+  readonly members: readonly ListedMember[];
+  /** Named endpoints that are none of the members. */
+  readonly silent: readonly string[];
+  /** Of the named endpoints that answered. */
+  readonly statuses: ReadonlyMap<string, Message<'StatusResponse'>>;
+}
+
+/** Throws if no endpoint answers. */
+export async function listMembers(control: ControlClient): Promise<Listing> {
+  const named = control.endpoints.map(({ text }) => text);
+  const answers = await Promise.allSettled(named.map((endpoint) => control.at(endpoint).status({})));
+  if (answers.every((one) => one.status === 'rejected')) throw answers[0]!.reason;
+  const statuses = new Map(answers.flatMap((one, i) => (one.status === 'fulfilled' ? [[named[i]!, one.value]] : [])));
+  const ids = named.map((endpoint) => statuses.get(endpoint)?.header?.memberId);
+  // A member answers this from its own data, so it works without a leader.
+  const listed = await control.memberList({ linearizable: false });
+  const members = listed.members.map(({ id, name, clientUrls, peerUrls, isLearner }) => {
+    const endpoint = named[ids.indexOf(id)] ?? clientUrls[0] ?? '';
+    return { name, id: id.toString(16), endpoint, clientUrls, peerUrls, isLearner };
   });
+  // A member can have other addresses than its own list says. So a silent endpoint is one of the members that did not answer, if any.
+  const isComplete = listed.members.every(({ id }) => ids.includes(id));
+  return { members, statuses, silent: named.filter((endpoint) => isComplete && !statuses.has(endpoint)) };
 }
 
-interface FirstAnswer {
-  readonly id?: bigint | undefined;
-  readonly version?: string;
-  readonly error?: unknown;
-}
-
-async function statusOf(control: ControlClient, endpoint: string): Promise<FirstAnswer> {
-  try {
-    const { header, version } = await control.at(endpoint).status({});
-    return { id: header?.memberId, version };
-  } catch (error) {
-    return { error };
-  }
-}
-
-async function versionAt(endpoint: string, connection: ControlOptions): Promise<string | undefined> {
-  return (await withControl({ ...connection, endpoints: [endpoint] }, (control) => statusOf(control, endpoint)))
-    .version;
+export function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  return a.name.localeCompare(b.name, 'en', { numeric: true });
 }
 
 export function urlOf(endpoint: string, secure: boolean): string {

@@ -1,4 +1,5 @@
 /** The members of a running cluster that --endpoints does not name. */
+import type { Message } from '../../common/api/index.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import type { ControlOptions } from './control/index.ts';
@@ -6,18 +7,12 @@ import { urlOf } from './members.ts';
 import { fetchMetrics, findMetricsUrl, memberIdIn } from './metrics/source.ts';
 import type { Member, Target } from './target.ts';
 
-interface Listed {
-  readonly id: bigint;
-  readonly name: string;
-  readonly clientUrls: readonly string[];
-}
-
 /** Assumed: a member that answers at all does so sooner. */
 const TIMEOUT_MS = 3_000;
 
 /** From here, an advertised address can lead to another etcd. So only metrics with the member's own id count. */
 export async function otherMembers(
-  listed: readonly Listed[],
+  listed: readonly Message<'Member'>[],
   named: readonly (Member & { readonly id: string | undefined })[],
   connection: ControlOptions,
 ): Promise<NonNullable<Target['others']>> {

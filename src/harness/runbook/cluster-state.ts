@@ -1,14 +1,14 @@
 /** The facts about a cluster that a runbook needs: its members with their addresses, sizes and roles. */
 import { definedOf } from '../../common/base/defined.ts';
 import {
-  connectControl,
+  withControl,
   type ConnectionSettings,
   type ControlClient,
   type ControlOptions,
 } from '../cluster/control/index.ts';
 import { USUAL_PREFIXES } from '../cluster/key-prefix.ts';
 import { leaderlessMembers } from '../cluster/leaderless.ts';
-import { alarmedMembers, alarmsIn, askMembers, urlOf } from '../cluster/members.ts';
+import { alarmedMembers, alarmsIn, byName, listMembers, urlOf, type ListedMember } from '../cluster/members.ts';
 import { parseMetrics, sumOf } from '../cluster/metrics/text.ts';
 import { membersInDirectory, type StoredMember } from '../cluster/stored-members.ts';
 import { DISTRIBUTIONS, distributionOf, type DistributionId } from '../host/distributions.ts';
@@ -27,8 +27,7 @@ export interface Given extends Partial<Directories> {
   readonly distribution?: DistributionId;
 }
 
-export interface ClusterMember extends StoredMember {
-  readonly endpoint: string;
+export interface ClusterMember extends ListedMember {
   /** Only if they were found on this machine. */
   readonly directories?: Directories;
   /** What it answers about itself; undefined if it does not answer. */
@@ -97,7 +96,7 @@ export async function readCluster(
   given: Given = {},
 ): Promise<ClusterState> {
   try {
-    const { members, hint, hasQuorum } = await askCluster(connection);
+    const { members, hint, hasQuorum } = await askCluster({ ...connection, ...PATIENT });
     return { ...described(members, settings, given, hint), hasQuorum };
   } catch (error) {
     const members = await leaderlessMembers(connection, hostTree(), given.dataDirectory);
@@ -112,20 +111,14 @@ export async function readCluster(
 async function askCluster(
   connection: ControlOptions,
 ): Promise<{ members: ClusterMember[]; hint: DistributionId | undefined; hasQuorum: boolean }> {
-  const found = (await askMembers({ ...connection, ...PATIENT }, hostTree())).map(({ id, endpoint }) => ({
-    id,
-    endpoint: urlOf(endpoint, connection.tls !== undefined),
-  }));
-  const named = connectControl({ ...connection, ...PATIENT });
-  const control = connectControl({ ...connection, ...PATIENT, endpoints: found.map(({ endpoint }) => endpoint) });
-  try {
-    const listed = await named.memberList({ linearizable: false });
+  return withControl(connection, async (named) => {
+    const listed = await listMembers(named);
     const members = await Promise.all(
-      listed.members.map(async ({ id, name, clientUrls, peerUrls, isLearner }) => {
-        const hex = id.toString(16);
-        const endpoint = found.find((one) => one.id === hex)?.endpoint ?? clientUrls[0] ?? '';
-        const status = endpoint === '' ? undefined : await statusAt(control, endpoint);
-        return { name, id: hex, endpoint, clientUrls, peerUrls, isLearner, ...definedOf({ status }) };
+      listed.members.map(async (member) => {
+        if (member.endpoint === '') return member;
+        const endpoint = urlOf(member.endpoint, connection.tls !== undefined);
+        const status = await withControl({ ...connection, endpoints: [endpoint] }, (own) => statusAt(own, endpoint));
+        return { ...member, endpoint, ...definedOf({ status }) };
       }),
     );
     const key = USUAL_PREFIXES.openshift;
@@ -137,10 +130,7 @@ async function askCluster(
       () => false,
     );
     return { members, hasQuorum, hint: keys?.count ? 'openshift' : undefined };
-  } finally {
-    named.close();
-    control.close();
-  }
+  });
 }
 
 function statusIn(text: string): NonNullable<ClusterMember['status']> {
@@ -195,9 +185,9 @@ function described(
   const distribution = sure ?? distributionOf(access.caCert) ?? hint ?? byNames;
   const initial = local?.settings.get('initial-cluster') ?? '';
   return {
-    members: byName(
-      members.map((member, i) => ({ ...member, ...definedOf({ directories: directoriesIn(installations[i]) }) })),
-    ),
+    members: members
+      .map((member, i) => ({ ...member, ...definedOf({ directories: directoriesIn(installations[i]) }) }))
+      .sort(byName),
     access: accessOf(access),
     sharedFlags: settings.filter(([name]) => SHARED_FLAGS.includes(name)).map(([name, value]) => `--${name}=${value}`),
     experimentalFlags: settings.map(([name]) => `--${name}`).filter((flag) => flag.startsWith('--experimental-')),
@@ -213,10 +203,6 @@ function described(
 function directoriesIn(installation: Installation | undefined): Directories | undefined {
   const { dataDirectory, walDirectory } = installation ?? {};
   return dataDirectory?.startsWith('/') === true ? { dataDirectory, walDirectory } : undefined;
-}
-
-function byName(members: readonly ClusterMember[]): ClusterMember[] {
-  return [...members].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
 }
 
 function accessOf({ caCert, cert, key, insecureSkipTlsVerify, user }: ConnectionSettings): ClusterState['access'] {
