@@ -7,7 +7,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlClient, type ControlOptions, unlessCompacted } from '../cluster/control/index.ts';
 import { alarmsIn } from '../cluster/members.ts';
 import { countOf, formatBytes, formatCount, formatMs } from '../results/run/index.ts';
-import { PATIENT, revisionOf, statusAt, type ClusterMember, type ClusterState } from './cluster-state.ts';
+import { PATIENT, statusAt, type ClusterMember, type ClusterState } from './cluster-state.ts';
 import { CHECK_KEY, stepsText, type Action, type NewMember, type Runbook, type Step } from './steps.ts';
 
 /** A write must also work while a leader is elected. */
@@ -143,7 +143,8 @@ class Runner {
       case 'look':
         return this.#healthy();
       case 'compact': {
-        const revision = await this.#revision();
+        const statuses = await this.#statuses();
+        const revision = Math.max(0, ...this.#members.map(({ status }, i) => (statuses[i] ?? status)?.revision ?? 0));
         await control
           .compact({ revision, physical: true }, { timeoutMs: DEFRAG_TIMEOUT_MS, signal: this.#options.signal })
           .catch(unlessCompacted);
@@ -181,39 +182,22 @@ class Runner {
 
   /** For five seconds after a change, etcd refuses the next one as 'unhealthy cluster'. */
   async #patiently(change: () => Promise<unknown>): Promise<void> {
-    const untilMs = this.#options.clock.nowMs() + RECOVERY_MS;
-    for (;;) {
-      try {
-        await change();
-        return;
-      } catch (error) {
-        if (!errorMessage(error).includes('unhealthy cluster') || this.#options.clock.nowMs() > untilMs) throw error;
-        await this.#wait();
-      }
-    }
+    await this.#until(RECOVERY_MS, () => refusalOf(change(), /unhealthy cluster/));
   }
 
-  async #revision(): Promise<number> {
-    const statuses = await Promise.all(this.#members.map(({ endpoint }) => statusAt(this.#control, endpoint)));
-    const members = this.#members.map((member, i) => ({ ...member, ...(statuses[i] ? { status: statuses[i] } : {}) }));
-    return revisionOf({ ...this.#options.cluster, members });
+  #statuses(): Promise<ClusterMember['status'][]> {
+    return Promise.all(this.#members.map(({ endpoint }) => statusAt(this.#control, endpoint)));
   }
 
   /** Waits until all members answer, follow one leader and have applied its entries. */
   async #healthy(): Promise<string> {
-    const { clock } = this.#options;
-    const untilMs = clock.nowMs() + RECOVERY_MS;
-    for (;;) {
-      const problem = await this.#problem();
-      const count = this.#members.length;
-      if (problem === undefined) return count === 1 ? 'it is healthy' : `${count} members are healthy`;
-      if (clock.nowMs() > untilMs) throw new Error(problem);
-      await this.#wait();
-    }
+    await this.#until(RECOVERY_MS, () => this.#problem());
+    const count = this.#members.length;
+    return count === 1 ? 'it is healthy' : `${count} members are healthy`;
   }
 
   async #problem(): Promise<string | undefined> {
-    const statuses = await Promise.all(this.#members.map(({ endpoint }) => statusAt(this.#control, endpoint)));
+    const statuses = await this.#statuses();
     const silent = this.#members.find((_, i) => statuses[i] === undefined);
     if (silent !== undefined) return `${silent.name} does not answer`;
     const known = statuses.flatMap((status) => status ?? []);
@@ -251,36 +235,42 @@ class Runner {
 
   /** etcd refuses until the member runs and has copied nearly all entries. */
   async #promote({ peerUrl, name }: NewMember): Promise<string> {
-    const { clock } = this.#options;
-    const untilMs = clock.nowMs() + JOIN_MS;
-    for (;;) {
+    const late = `${name} did not join within ${JOIN_MS / 60_000} minutes`;
+    const voters = [...this.#members];
+    await this.#until(JOIN_MS, async () => {
       const { members } = await this.#control.memberList({ linearizable: false });
       const member = members.find(({ peerUrls }) => peerUrls.includes(peerUrl));
       if (member === undefined) throw new Error(`${name} is no longer in the list of members`);
       const [endpoint] = member.clientUrls;
-      if (endpoint !== undefined && (!member.isLearner || (await this.#votes(member.id)))) {
-        return this.#follow([...this.#members, { ...member, id: member.id.toString(16), endpoint }]);
-      }
-      if (clock.nowMs() > untilMs) throw new Error(`${name} did not join within ${JOIN_MS / 60_000} minutes`);
-      await this.#wait();
-    }
+      if (endpoint === undefined) return late;
+      if (member.isLearner && (await refusalOf(this.#control.memberPromote({ id: member.id }), NO_LEADER_YET)))
+        return late;
+      voters.push({ ...member, id: member.id.toString(16), endpoint });
+      return undefined;
+    });
+    return this.#follow(voters);
   }
 
-  /** Promotes a learner; false if it has not copied enough yet. */
-  async #votes(id: bigint): Promise<boolean> {
-    try {
-      await this.#control.memberPromote({ id });
-      return true;
-    } catch (error) {
-      if (NO_LEADER_YET.test(errorMessage(error))) return false;
-      throw error;
-    }
-  }
-
-  async #wait(): Promise<void> {
+  /** Repeats `attempt` until it has no problem. Throws the last problem when the time is over. */
+  async #until(withinMs: number, attempt: () => Promise<string | undefined>): Promise<void> {
     const { clock, signal } = this.#options;
-    await pause(clock, POLL_MS, signal);
-    signal.throwIfAborted();
+    const untilMs = clock.nowMs() + withinMs;
+    for (let problem = await attempt(); problem !== undefined; problem = await attempt()) {
+      if (clock.nowMs() > untilMs) throw new Error(problem);
+      await pause(clock, POLL_MS, signal);
+      signal.throwIfAborted();
+    }
+  }
+}
+
+/** Why etcd refuses the change for now; undefined if it is done. Throws any other error. */
+async function refusalOf(change: Promise<unknown>, passing: RegExp): Promise<string | undefined> {
+  try {
+    await change;
+    return undefined;
+  } catch (error) {
+    if (passing.test(errorMessage(error))) return errorMessage(error);
+    throw error;
   }
 }
 
