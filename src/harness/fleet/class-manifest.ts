@@ -9,6 +9,7 @@ import {
   labelsOf,
   MOUNT,
   NOBODY,
+  nodeAffinityOf,
   READ_WITHIN_S,
   RESOURCES,
   SECURITY,
@@ -43,40 +44,30 @@ export function classJob(options: ClassJobOptions): object {
     storageClassName: storageClass,
     resources: { requests: { storage: quantityOf(volumeBytes) } },
   };
-  return jobOf({
-    ...options,
-    labels,
-    completions: 1,
-    pod: {
-      securityContext: {
-        runAsNonRoot: true,
-        // A new volume belongs to root, until the kubelet gives it to fsGroup.
-        ...(!isOpenShift && { runAsUser: NOBODY, runAsGroup: NOBODY, fsGroup: NOBODY }),
-        seccompProfile: { type: 'RuntimeDefault' },
-      },
-      ...(nodes.length > 0 && {
-        affinity: {
-          nodeAffinity: {
-            requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: nodes }] },
-          },
-        },
-      }),
-      // Not the taint of control planes: a local volume there may share its disk with a running etcd.
-      ...(tolerated.length > 0 && { tolerations: tolerated.map((key) => ({ key, operator: 'Exists' })) }),
-      containers: [
-        {
-          name: 'probe',
-          ...imageFields(image),
-          // Kubernetes would replace $(NAME), and reads $$ as one $.
-          args: args.map((word) => word.split('$').join('$$')),
-          ...(stdin && { stdin: true, stdinOnce: true }),
-          securityContext: SECURITY,
-          resources: RESOURCES,
-          volumeMounts: [{ name: VOLUME, mountPath: MOUNT }],
-        },
-      ],
-      volumes: [{ name: VOLUME, ephemeral: { volumeClaimTemplate: { metadata: { labels }, spec: claim } } }],
+  const frame = { ...options, labels, completions: 1 };
+  return jobOf(frame, {
+    securityContext: {
+      runAsNonRoot: true,
+      // A new volume belongs to root, until the kubelet gives it to fsGroup.
+      ...(!isOpenShift && { runAsUser: NOBODY, runAsGroup: NOBODY, fsGroup: NOBODY }),
+      seccompProfile: { type: 'RuntimeDefault' },
     },
+    ...(nodes.length > 0 && { affinity: { nodeAffinity: nodeAffinityOf(nodes) } }),
+    // Not the taint of control planes: a local volume there may share its disk with a running etcd.
+    ...(tolerated.length > 0 && { tolerations: tolerated.map((key) => ({ key, operator: 'Exists' })) }),
+    containers: [
+      {
+        name: 'probe',
+        ...imageFields(image),
+        // Kubernetes would replace $(NAME), and reads $$ as one $.
+        args: args.map((word) => word.split('$').join('$$')),
+        ...(stdin && { stdin: true, stdinOnce: true }),
+        securityContext: SECURITY,
+        resources: RESOURCES,
+        volumeMounts: [{ name: VOLUME, mountPath: MOUNT }],
+      },
+    ],
+    volumes: [{ name: VOLUME, ephemeral: { volumeClaimTemplate: { metadata: { labels }, spec: claim } } }],
   });
 }
 

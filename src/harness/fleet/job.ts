@@ -17,8 +17,8 @@ export interface KubernetesOptions extends KubectlOptions {
   readonly onNotice: (text: string) => void;
 }
 
-/** If this process is gone, Kubernetes removes the finished Job after this time. */
-export const KEPT_S = 30;
+/** What every Job of agents has. If this process is gone, Kubernetes removes the finished Job after `keptS`. */
+export const AGENT_JOB = { args: ['fleet', 'agent'], stdin: true, keptS: 30 };
 
 export const POLL_MS = 1_000;
 /** Assumed: long enough to pull the image over a slow network. */
@@ -37,7 +37,7 @@ const byHost = (a: { readonly host: string }, b: { readonly host: string }): num
 
 interface Place {
   readonly host: string;
-  readonly address: string | undefined;
+  readonly address?: string | undefined;
   readonly pod: StartedPod | undefined;
 }
 

@@ -2,7 +2,7 @@
 import { OperationError } from '../../common/base/errors.ts';
 import type { DistributionId } from '../host/distributions.ts';
 import type { StartedAgents } from './channel.ts';
-import { jobName, KEPT_S, startJob, type KubernetesOptions } from './job.ts';
+import { AGENT_JOB, jobName, startJob, type KubernetesOptions } from './job.ts';
 import { kubectlFor, type Kubectl } from './kubectl.ts';
 import { admissionText, directoryOnNodes, generatorJob, HOST_NAME, probeJob } from './manifest.ts';
 import { nodeDistribution, ROLE_LABELS, unusable, type KubernetesNode } from './nodes.ts';
@@ -38,17 +38,15 @@ export async function startOnNodes(options: NodeOptions): Promise<StartedAgents>
   const name = jobName();
   const values = usable.map(({ metadata }) => metadata.labels?.[HOST_NAME] ?? metadata.name);
   const job = probeJob({
+    ...AGENT_JOB,
     name,
     nodes: [{ key: HOST_NAME, operator: 'In', values }],
     completions: usable.length,
     distribution,
     image,
     path,
-    args: ['fleet', 'agent'],
-    stdin: true,
     tolerated,
     deadlineS: DEADLINE_S,
-    keptS: KEPT_S,
   });
   const leftover = `When the node is back, remove ${path}/${name} there`;
   const refusalHint = admissionHint(options);
@@ -76,21 +74,14 @@ async function firstNodes(kubectl: Kubectl, selectors: readonly string[]): Promi
 /** Load generators on any nodes. Throws OperationError if the cluster refuses the Job. */
 export async function startGeneratorPods(count: number, options: KubernetesOptions): Promise<StartedAgents> {
   const name = jobName();
-  const job = generatorJob({ name, count, image: options.image, deadlineS: DEADLINE_S, keptS: KEPT_S });
+  const job = generatorJob({ ...AGENT_JOB, name, completions: count, image: options.image, deadlineS: DEADLINE_S });
   const leftover = 'It wrote nothing to the node';
-  return startJob(
-    { name, job, count, leftover, refusalHint: admissionHint(options) },
-    options,
-    kubectlFor(options),
-    (pods) =>
-      Array.from({ length: count }, (_, i) => {
-        const pod = pods[i];
-        return {
-          host: pod?.node === undefined ? `pod ${i + 1}` : `${pod.node} (${pod.name})`,
-          address: undefined,
-          pod,
-        };
-      }),
+  const refusalHint = admissionHint(options);
+  return startJob({ name, job, count, leftover, refusalHint }, options, kubectlFor(options), (pods) =>
+    Array.from({ length: count }, (_, i) => {
+      const pod = pods[i];
+      return { host: pod?.node === undefined ? `pod ${i + 1}` : `${pod.node} (${pod.name})`, pod };
+    }),
   );
 }
 

@@ -23,10 +23,6 @@ export interface JobOptions {
   readonly keptS: number;
 }
 
-export interface GeneratorJobOptions extends Pick<JobOptions, 'name' | 'image' | 'deadlineS' | 'keptS'> {
-  readonly count: number;
-}
-
 /** Where the new folder on the node's disk is in the container. */
 export const MOUNT = '/disk';
 const PARENT = '/parent';
@@ -45,8 +41,7 @@ export function imageFields(image: string | undefined): object {
  * after a third one has shown that the image runs etcdmark on this node.
  */
 export function probeJob(options: JobOptions): object {
-  const { name, completions, distribution, image, args, stdin, tolerated, deadlineS, keptS } = options;
-  const folder = name;
+  const { name, distribution, image, args, stdin, tolerated } = options;
   const path = directoryOnNodes(options);
   const { nodeRole = 'control-plane' } = DISTRIBUTIONS[distribution ?? 'kubeadm'];
   const labels = labelsOf(name);
@@ -57,54 +52,46 @@ export function probeJob(options: JobOptions): object {
   const checked = distribution !== 'talos' && { type: 'Directory' };
   const security = { runAsUser: 0, ...SECURITY, ...seLinux };
   const resources = { requests: { cpu: '10m', memory: '64Mi' }, limits: { memory: '256Mi' } };
-  return jobOf({
-    name,
-    completions,
-    deadlineS,
-    keptS,
-    pod: {
-      // The round trips between the nodes, and the metrics of their etcd, need the network of the node.
-      hostNetwork: true,
-      affinity: {
-        nodeAffinity: {
-          requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: nodes }] },
-        },
-        podAntiAffinity: {
-          requiredDuringSchedulingIgnoredDuringExecution: [
-            { topologyKey: HOST_NAME, labelSelector: { matchLabels: labels } },
-          ],
-        },
+  return jobOf(options, {
+    // The round trips between the nodes, and the metrics of their etcd, need the network of the node.
+    hostNetwork: true,
+    affinity: {
+      nodeAffinity: nodeAffinityOf(nodes),
+      podAntiAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: [
+          { topologyKey: HOST_NAME, labelSelector: { matchLabels: labels } },
+        ],
       },
-      tolerations: [...ROLE_LABELS, ...tolerated].map((key) => ({ key, operator: 'Exists' })),
-      initContainers: [
-        {
-          name: 'cleaner',
-          ...imageFields(image),
-          restartPolicy: 'Always',
-          args: ['fleet', 'clean', `${PARENT}/${folder}`],
-          securityContext: { ...security, capabilities: { drop: ['ALL'], add: ['DAC_OVERRIDE'] } },
-          resources,
-          volumeMounts: [{ name: 'parent', mountPath: PARENT }],
-        },
-        { name: 'image-check', ...imageFields(image), args: ['fleet', '--help'], securityContext: security, resources },
-      ],
-      containers: [
-        {
-          name: 'probe',
-          ...imageFields(image),
-          args,
-          env: [{ name: 'NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
-          ...(stdin ? { stdin: true, stdinOnce: true } : {}),
-          securityContext: security,
-          resources: RESOURCES,
-          volumeMounts: [{ name: 'disk', mountPath: MOUNT }],
-        },
-      ],
-      volumes: [
-        { name: 'parent', hostPath: { path, ...checked } },
-        { name: 'disk', hostPath: { path: `${path}/${folder}` } },
-      ],
     },
+    tolerations: [...ROLE_LABELS, ...tolerated].map((key) => ({ key, operator: 'Exists' })),
+    initContainers: [
+      {
+        name: 'cleaner',
+        ...imageFields(image),
+        restartPolicy: 'Always',
+        args: ['fleet', 'clean', `${PARENT}/${name}`],
+        securityContext: { ...security, capabilities: { drop: ['ALL'], add: ['DAC_OVERRIDE'] } },
+        resources,
+        volumeMounts: [{ name: 'parent', mountPath: PARENT }],
+      },
+      { name: 'image-check', ...imageFields(image), args: ['fleet', '--help'], securityContext: security, resources },
+    ],
+    containers: [
+      {
+        name: 'probe',
+        ...imageFields(image),
+        args,
+        env: [{ name: 'NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
+        ...(stdin ? { stdin: true, stdinOnce: true } : {}),
+        securityContext: security,
+        resources: RESOURCES,
+        volumeMounts: [{ name: 'disk', mountPath: MOUNT }],
+      },
+    ],
+    volumes: [
+      { name: 'parent', hostPath: { path, ...checked } },
+      { name: 'disk', hostPath: { path: `${path}/${name}` } },
+    ],
   });
 }
 
@@ -116,33 +103,28 @@ export function directoryOnNodes({
 }
 
 /** Load generators, spread over all nodes that take pods. Every namespace allows them. */
-export function generatorJob({ name, count, image, deadlineS, keptS }: GeneratorJobOptions): object {
-  return jobOf({
-    name,
-    completions: count,
-    deadlineS,
-    keptS,
-    pod: {
-      topologySpreadConstraints: [
-        {
-          maxSkew: 1,
-          topologyKey: HOST_NAME,
-          whenUnsatisfiable: 'ScheduleAnyway',
-          labelSelector: { matchLabels: labelsOf(name) },
-        },
-      ],
-      containers: [
-        {
-          name: 'generator',
-          ...imageFields(image),
-          args: ['fleet', 'agent'],
-          stdin: true,
-          stdinOnce: true,
-          securityContext: { runAsUser: NOBODY, runAsNonRoot: true, ...SECURITY },
-          resources: RESOURCES,
-        },
-      ],
-    },
+export function generatorJob(options: JobFrame & Pick<JobOptions, 'image' | 'args'>): object {
+  const { name, image, args } = options;
+  return jobOf(options, {
+    topologySpreadConstraints: [
+      {
+        maxSkew: 1,
+        topologyKey: HOST_NAME,
+        whenUnsatisfiable: 'ScheduleAnyway',
+        labelSelector: { matchLabels: labelsOf(name) },
+      },
+    ],
+    containers: [
+      {
+        name: 'generator',
+        ...imageFields(image),
+        args,
+        stdin: true,
+        stdinOnce: true,
+        securityContext: { runAsUser: NOBODY, runAsNonRoot: true, ...SECURITY },
+        resources: RESOURCES,
+      },
+    ],
   });
 }
 
@@ -154,21 +136,17 @@ export const SECURITY = {
 export const NOBODY = 65_534;
 export const RESOURCES = { requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '1Gi' } };
 
+export function nodeAffinityOf(nodes: readonly NodeRequirement[]): object {
+  return { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: nodes }] } };
+}
+
 export function labelsOf(name: string): object {
   return { 'app.kubernetes.io/name': 'etcdmark', 'app.kubernetes.io/instance': name };
 }
 
-export function jobOf({
-  name,
-  completions,
-  deadlineS,
-  keptS,
-  pod,
-  labels = labelsOf(name),
-}: Pick<JobOptions, 'name' | 'completions' | 'deadlineS' | 'keptS'> & {
-  readonly pod: object;
-  readonly labels?: object;
-}): object {
+type JobFrame = Pick<JobOptions, 'name' | 'completions' | 'deadlineS' | 'keptS'> & { readonly labels?: object };
+
+export function jobOf({ name, completions, deadlineS, keptS, labels = labelsOf(name) }: JobFrame, pod: object): object {
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',

@@ -19,8 +19,8 @@ import {
 import { claimNameOf, classJob, lifeS, type ClaimOptions } from './class-manifest.ts';
 import type { Leftover, MeasuredHost } from './document.ts';
 import {
+  AGENT_JOB,
   jobName,
-  KEPT_S,
   POLL_MS,
   selectorOf,
   START_MS,
@@ -75,16 +75,7 @@ async function probeClass(
   const { kubectl, classes, signal } = cluster;
   const phase = `${storageClass} (${classes.indexOf(storageClass) + 1} of ${classes.length})`;
   const name = jobName();
-  const args = ['fleet', 'agent'];
-  const job = classJob({
-    ...cluster,
-    name,
-    storageClass,
-    args,
-    stdin: true,
-    deadlineS: lifeS(probe.durationS),
-    keptS: KEPT_S,
-  });
+  const job = classJob({ ...cluster, ...AGENT_JOB, name, storageClass, deadlineS: lifeS(probe.durationS) });
   const seen: { node?: string | undefined; claim?: KubernetesClaim | undefined; unremoved?: Leftover } = {};
   let measured: MeasuredHost;
   environment.onProgress(`${phase}: waiting for a volume`, { elapsedS: 0 });
@@ -106,7 +97,7 @@ async function probeClass(
       kubectl,
       ([pod]) => {
         seen.node = pod?.node;
-        return [{ host: storageClass, address: undefined, pod }];
+        return [{ host: storageClass, pod }];
       },
     );
     measured = agents[0] === undefined ? failed[0]! : await probeHost(agents[0], { probe }, environment, phase);

@@ -1,5 +1,6 @@
 /** Measures the disks of all hosts through their agents, and the network between them. */
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
+import { formatAddress } from '../../common/base/network.ts';
 import { pause } from '../../common/platform/clock.ts';
 import type { HostProbeOptions, MemberState } from './agent.ts';
 import type { Agent, FleetEnvironment } from './channel.ts';
@@ -23,11 +24,10 @@ export async function probeFleet(
   const members = new Map<Agent, MemberState>();
   const { path } = plan.probe;
   for (const agent of agents) members.set(agent, await agent.call('member', { path }).catch(() => ({})));
-  const live = agents.filter((agent) => members.get(agent)!.evidence !== undefined);
-  if (plan.allAtOnce && live.length > 0) {
-    const [first] = live;
+  const live = agents.find((agent) => members.get(agent)!.evidence !== undefined);
+  if (plan.allAtOnce && live !== undefined) {
     throw new UsageError(
-      `--all-at-once would slow down a running etcd: on ${first!.host}, ${members.get(first!)!.evidence}. Remove --all-at-once`,
+      `--all-at-once would slow down a running etcd: on ${live.host}, ${members.get(live)!.evidence}. Remove --all-at-once`,
     );
   }
   const links = await roundTrips(agents, plan, environment);
@@ -72,7 +72,6 @@ async function oneAfterAnother(
   const { clock, onNotice } = environment;
   const { path } = plan.probe;
   const watched = agents.filter((agent) => members.get(agent)!.health !== undefined);
-  const changesBefore = new Map(watched.map((agent) => [agent, members.get(agent)!.health!.leaderChanges]));
   for (const agent of agents) {
     const { unreadable } = members.get(agent)!;
     if (unreadable !== undefined) {
@@ -90,7 +89,8 @@ async function oneAfterAnother(
       const { health, unreadable } = first.health === undefined ? await ask(agent) : first;
       if (health === undefined) return `the etcd on ${agent.host} does not answer (${unreadable})`;
       if (!health.hasLeader) return `the etcd on ${agent.host} has no leader`;
-      if (health.leaderChanges > changesBefore.get(agent)!) return 'the cluster has elected a new leader';
+      if (health.leaderChanges > members.get(agent)!.health!.leaderChanges)
+        return 'the cluster has elected a new leader';
     }
     return undefined;
   };
@@ -142,9 +142,8 @@ async function roundTrips(
       const trips: (RoundTrip | FailedLink)[] = [];
       for (const to of agents) {
         if (to === from || to.address === undefined) continue;
-        const host = to.address.includes(':') ? `[${to.address}]` : to.address;
         try {
-          const peer = await from.call('roundTrip', { address: `${host}:${peerPort}` });
+          const peer = await from.call('roundTrip', { address: formatAddress({ host: to.address, port: peerPort }) });
           trips.push({ from: from.host, to: to.host, peer });
         } catch (error) {
           trips.push({ from: from.host, to: to.host, error: errorMessage(error) });
