@@ -1,5 +1,5 @@
 /** Opens a backup as it is stored: plain, as gzip, or as the zip that k3s and RKE2 write. The content tells, not the name. */
-import { createReadStream, createWriteStream, statfsSync } from 'node:fs';
+import { createReadStream, createWriteStream } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline as chain } from 'node:stream';
@@ -10,6 +10,7 @@ import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS, limitText, type InputLimit } from '../../common/base/input-limits.ts';
 import { BoltDamage } from '../../common/bolt/reader.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
+import { freeBytesOf } from '../cluster/index.ts';
 import { startWatchdog, type Watchdog } from '../cluster/watchdog.ts';
 import { makeOwnFolder, type OwnFolder } from '../host/own-folder.ts';
 
@@ -101,13 +102,13 @@ async function* limited(
   folder: string,
   limit: InputLimit = INPUT_LIMITS.backup,
 ): AsyncGenerator<Buffer> {
-  const { bavail, bsize } = statfsSync(folder);
+  const freeBytes = freeBytesOf(folder);
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;
     if (bytes > limit.most)
       throw new NotUnpacked(`it unpacks to over the limit of ${limitText(limit)}: unpack it first`);
-    if (bytes > MOST_OF_FREE_SPACE * bavail * bsize) {
+    if (bytes > MOST_OF_FREE_SPACE * freeBytes) {
       throw new NotUnpacked(`${join(folder, '..')} has too little free space: unpack it on another disk first`);
     }
     yield chunk;
