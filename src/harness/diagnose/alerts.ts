@@ -1,7 +1,7 @@
 /** Alerts and a dashboard for Prometheus and Grafana, with the limits that the diagnosis uses. */
 import { stringify } from 'yaml';
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../cluster/metrics/names.ts';
-import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from '../judge/index.ts';
+import { DEFAULT_THRESHOLDS, ETCD_MIXIN, type Limit, type Thresholds } from '../judge/thresholds.ts';
 import type { Alert } from '../results/documents.ts';
 
 const MEMBER = '{{ $labels.instance }}';
@@ -31,7 +31,6 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
     unit: 's',
     nextStep: DIAGNOSE,
   } as const;
-  const mixin = 'etcd’s published Prometheus alerts';
   return [
     {
       name: 'EtcdMemberDown',
@@ -44,7 +43,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       unit: 'short',
       text: `${MEMBER} is down, or Prometheus cannot reach its metrics.`,
       nextStep: `${DIAGNOSE}, then etcdmark runbook replace-member if it is lost`,
-      source: mixin,
+      source: ETCD_MIXIN,
     },
     {
       // Service discovery forgets a member whose pod or node is gone. Its peers do not.
@@ -58,7 +57,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       unit: 'short',
       text: 'Other members cannot reach member {{ $labels.To }}.',
       nextStep: DIAGNOSE,
-      source: mixin,
+      source: ETCD_MIXIN,
     },
     {
       name: 'EtcdMajorityDown',
@@ -71,7 +70,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       unit: 'percentunit',
       text: 'Only {{ $value | humanizePercentage }} of the members of {{ $labels.job }} answer. etcd needs more than half.',
       nextStep: `${DIAGNOSE}, to see whether etcd is down or only its metrics`,
-      source: mixin,
+      source: ETCD_MIXIN,
     },
     {
       name: 'EtcdMetricsMissing',
@@ -97,7 +96,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       unit: 'short',
       text: `${MEMBER} has no leader, so it refuses all writes.`,
       nextStep: `${DIAGNOSE}, then etcdmark runbook lost-quorum if most members are lost`,
-      source: mixin,
+      source: ETCD_MIXIN,
     },
     {
       name: 'EtcdLeaderChanges',
@@ -241,11 +240,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
   ];
 }
 
-interface RuleGroups {
-  readonly groups: readonly { readonly name: string; readonly rules: readonly object[] }[];
-}
-
-export function ruleGroups(all: readonly Alert[]): RuleGroups {
+function ruleGroups(all: readonly Alert[]): object {
   const rules = all.map(({ name, severity, value, comparison, limit, and, forMinutes, text, nextStep, source }) => ({
     alert: name,
     expr: `${value} ${comparison} ${limit}${and === undefined ? '' : ` and ${and}`}`,

@@ -3,7 +3,7 @@ import { TLSSocket } from 'node:tls';
 import { ApiError } from '../../common/api/index.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
-import { connectControl, EndpointError, type ControlClient, type ControlOptions } from '../cluster/control/index.ts';
+import { EndpointError, withControl, type ControlClient, type ControlOptions } from '../cluster/control/index.ts';
 import { getRequest } from '../cluster/http.ts';
 import { countKinds, sampleObjectBytes, type Kind } from '../cluster/kinds.ts';
 import { findKubernetesPrefix } from '../cluster/key-prefix.ts';
@@ -21,16 +21,11 @@ export async function readFacts(
   connection: ControlOptions,
   clock: Clock,
 ): Promise<ClusterFacts> {
-  const control = connectControl({ ...connection, timeoutMs: TIMEOUT_MS });
-  try {
-    const [endpoints, objects] = await Promise.all([
-      Promise.all(members.map((member) => endpointFacts(member, connection, clock))),
-      objectFacts(control, connection.keyPrefix),
-    ]);
-    return { atMs: clock.wallMs(), endpoints, ...objects, ...definedOf({ host: hostFacts(members) }) };
-  } finally {
-    control.close();
-  }
+  const [endpoints, objects] = await Promise.all([
+    Promise.all(members.map((member) => endpointFacts(member, connection, clock))),
+    withControl({ ...connection, timeoutMs: TIMEOUT_MS }, (control) => objectFacts(control, connection.keyPrefix)),
+  ]);
+  return { atMs: clock.wallMs(), endpoints, ...objects, ...definedOf({ host: hostFacts(members) }) };
 }
 
 async function endpointFacts(
@@ -52,15 +47,13 @@ async function endpointFacts(
 /** Whether a client without a certificate reaches etcd; undefined if the member does not answer. */
 async function answersStrangers(url: string): Promise<boolean | undefined> {
   const tls = url.startsWith('https:') ? { insecureSkipVerify: true } : undefined;
-  const control = connectControl({ endpoints: [url], tls, timeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS });
+  const stranger = { endpoints: [url], tls, timeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
   try {
-    await control.status({});
+    await withControl(stranger, (control) => control.status({}));
     return true;
   } catch (error) {
     if (error instanceof ApiError) return true;
     return error instanceof EndpointError && error.problem === 'certificate' ? false : undefined;
-  } finally {
-    control.close();
   }
 }
 
@@ -130,13 +123,10 @@ async function areSecretsEncrypted(control: ControlClient, kinds: readonly Kind[
 
 function hostFacts(members: readonly MemberInfo[]): ClusterFacts['host'] {
   const directories = members.flatMap(({ local }) => local?.dataDirectory ?? []);
-  const [first] = directories;
-  if (first === undefined) return undefined;
-  const tree = hostTree();
-  const { host } = volumeFacts(tree, first);
-  const disks = new Map(
-    directories.flatMap((directory) => volumeFacts(tree, directory).disks).map((disk) => [disk.name, disk]),
-  );
+  const volumes = directories.map((directory) => volumeFacts(hostTree(), directory));
+  const host = volumes[0]?.host;
+  if (host === undefined) return undefined;
+  const disks = new Map(volumes.flatMap((volume) => volume.disks).map((disk) => [disk.name, disk]));
   return {
     swapBytes: host.swapBytes,
     ...definedOf({ hugePages: host.transparentHugePages }),

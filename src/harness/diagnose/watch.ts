@@ -59,21 +59,8 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   const ended = new AbortController();
   // Every call to every member listens to it.
   setMaxListeners(0, ended.signal);
-  const readers = members.map((member, i) =>
-    readMember(
-      {
-        member,
-        metricsUrl: metricsUrls[i]!,
-        connection,
-        control,
-        clock,
-        tree,
-        second,
-        add: (sample) => samples.push(sample),
-      },
-      ended.signal,
-    ),
-  );
+  const watch = { connection, control, clock, tree, second, samples, signal: ended.signal };
+  const readers = members.map((member, i) => readMember(member, metricsUrls[i]!, watch));
   try {
     while (!signal.aborted && second() < durationS) {
       const nextMs = Math.min(INTERVAL_MS, durationS * 1_000 - second() * 1_000);
@@ -92,20 +79,17 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   }
 }
 
-interface MemberReader {
-  readonly member: MemberInfo;
-  readonly metricsUrl: string;
-  readonly connection: ControlOptions;
+/** What the readers of all members share. */
+interface Watch extends Pick<WatchOptions, 'connection' | 'clock' | 'signal'> {
   readonly control: ControlClient;
-  readonly clock: Clock;
   readonly tree: Tree;
   readonly second: () => number;
-  readonly add: (sample: MemberSample) => void;
+  readonly samples: MemberSample[];
 }
 
 /** Reads one member until `signal` aborts. A member that answers late does not delay the reading of others. */
-async function readMember(reader: MemberReader, signal: AbortSignal): Promise<void> {
-  const { member, metricsUrl, connection, control, clock, tree, second, add } = reader;
+async function readMember(member: MemberInfo, metricsUrl: string, watch: Watch): Promise<void> {
+  const { connection, control, clock, tree, second, samples, signal } = watch;
   const processSample = processWatch(tree, member);
   // One connection for all readings: a TLS handshake each second would cost the member more than the answer.
   const agent = new (metricsUrl.startsWith('https:') ? HttpsAgent : HttpAgent)({ keepAlive: true, maxSockets: 1 });
@@ -145,56 +129,46 @@ async function readMember(reader: MemberReader, signal: AbortSignal): Promise<vo
       ]);
       const answered = await Promise.race([answers, ended]);
       const t = second();
+      const when = { member: member.name, t, seconds: t - lastS };
+      lastS = t;
       if (answered === undefined) {
         const silentMs = clock.nowMs() - askedMs;
         const error = `no answer for ${formatMs(silentMs)}`;
         if (isSilent && silentMs >= INTERVAL_MS) {
-          add({ member: member.name, t, seconds: t - lastS, answerMs: null, silentMs, error });
+          samples.push({ ...when, answerMs: null, silentMs, error });
         }
         return;
       }
       const [metrics, state, read] = answered;
       const leaderBefore = leader;
       if ('value' in state) leader = state.value.leader || leader;
-      if ('error' in metrics) {
-        const when = { member: member.name, t, seconds: t - lastS };
-        lastS = t;
-        if ('error' in state) {
-          add({ ...when, answerMs: null, error: firstLine(metrics.error) });
-          continue;
-        }
-        add({
-          ...when,
+      const besideMetrics = (): Omit<MemberSample, 'answerMs'> => ({
+        ...when,
+        statusMs: state.ms,
+        // An error, such as a missing permission, comes after the leader has answered.
+        readMs: read.ms,
+        ...('value' in state && alarmsIn(state.value.errors)),
+        ...definedOf({ process: processSample() }),
+      });
+      if ('value' in metrics) {
+        const after = readingOf(member.name, askedMs + metrics.ms, metrics.value);
+        // The first answer has no changes yet, but a pause can delay it too.
+        samples.push({ ...besideMetrics(), answerMs: metrics.ms, ...sampleBetween(before ?? after, after) });
+        before = after;
+      } else if ('value' in state) {
+        samples.push({
+          ...besideMetrics(),
           answerMs: state.ms,
-          statusMs: state.ms,
-          readMs: read.ms,
           metricsError: `${metricsUrl}: ${firstLine(metrics.error)}`,
           isLeader: state.value.leader === state.value.header?.memberId,
           leaderChanges: leader === (leaderBefore ?? leader) ? 0 : 1,
           appliedIndex: state.value.raftAppliedIndex,
           databaseBytes: state.value.dbSize,
           inUseBytes: state.value.dbSizeInUse,
-          ...alarmsIn(state.value.errors),
-          ...definedOf({ process: processSample() }),
         });
-        continue;
+      } else {
+        samples.push({ ...when, answerMs: null, error: firstLine(metrics.error) });
       }
-      const after = readingOf(member.name, askedMs + metrics.ms, metrics.value);
-      // The first answer has no changes yet, but a pause can delay it too.
-      const found = sampleBetween(before ?? after, after);
-      before = after;
-      lastS = t;
-      add({
-        member: member.name,
-        t,
-        answerMs: metrics.ms,
-        statusMs: state.ms,
-        // An error, such as a missing permission, comes after the leader has answered.
-        readMs: read.ms,
-        ...found,
-        ...('error' in state ? {} : alarmsIn(state.value.errors)),
-        ...definedOf({ process: processSample() }),
-      });
     }
   } finally {
     agent.destroy();

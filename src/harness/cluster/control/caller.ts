@@ -120,13 +120,7 @@ export class Caller {
         throw await translate(error);
       });
       const deadline = timeoutMs === undefined ? {} : { deadline: Date.now() + timeoutMs };
-      const call = client.makeBidiStreamRequest(
-        method.path,
-        serializer(method),
-        deserializer(method),
-        metadata,
-        deadline,
-      );
+      const call = client.makeBidiStreamRequest(...wireOf(method), metadata, deadline);
       const abort = (): void => call.cancel();
       signal?.addEventListener('abort', abort, { once: true });
       call.on('status', () => signal?.removeEventListener('abort', abort));
@@ -178,14 +172,11 @@ function countdown(timeoutMs: number): () => number {
   return () => Math.max(1, timeoutMs - (performance.now() - start));
 }
 
-function serializer(method: Method): (request: Request) => Buffer {
-  const codec = codecs[method.request] as unknown as Codec<MessageName>;
-  return (request) => codec.encode(request);
-}
-
-function deserializer(method: Method): (bytes: Buffer) => Response {
-  const codec = codecs[method.response] as unknown as Codec<MessageName>;
-  return (bytes) => codec.decode(bytes);
+/** The first arguments of every call of grpc-js. */
+function wireOf(method: Method): [path: string, (request: Request) => Buffer, (bytes: Buffer) => Response] {
+  const requests = codecs[method.request] as unknown as Codec<MessageName>;
+  const responses = codecs[method.response] as unknown as Codec<MessageName>;
+  return [method.path, (request) => requests.encode(request), (bytes) => responses.decode(bytes)];
 }
 
 function invoke(
@@ -199,9 +190,7 @@ function invoke(
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
     const call = client.makeUnaryRequest(
-      method.path,
-      serializer(method),
-      deserializer(method),
+      ...wireOf(method),
       request,
       metadata,
       // gRPC deadlines are wall-clock times.

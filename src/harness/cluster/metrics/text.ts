@@ -1,5 +1,5 @@
 /** Prometheus' text format as etcd writes it at /metrics, and the histograms in it. */
-import { addBuckets, type Buckets } from '../../results/run/buckets.ts';
+import type { Buckets } from '../../results/run/buckets.ts';
 
 interface Sample {
   readonly labels: Readonly<Record<string, string>>;
@@ -94,8 +94,7 @@ export function bucketsOf(metrics: Metrics, name: string): Buckets | undefined {
 }
 
 /** What was counted between two readings of one process. A count that fell shows a restart: everything in `after` is then new. */
-export function bucketsBetween(before: Buckets | undefined, after: Buckets | undefined): Buckets {
-  if (after === undefined) return addBuckets([]);
+export function bucketsBetween(before: Buckets | undefined, after: Buckets): Buckets {
   if (before === undefined || after.count < before.count || after.sumS < before.sumS) return after;
   const earlier = new Map(before.bounds.map(({ leS, count }) => [leS, count]));
   return {
