@@ -93,9 +93,6 @@ async function readMember(member: MemberInfo, metricsUrl: string, watch: Watch):
   const processSample = processWatch(tree, member);
   // One connection for all readings: a TLS handshake each second would cost the member more than the answer.
   const agent = new (metricsUrl.startsWith('https:') ? HttpsAgent : HttpAgent)({ keepAlive: true, maxSockets: 1 });
-  const ended = new Promise<undefined>((resolve) => {
-    signal.addEventListener('abort', () => resolve(undefined), { once: true });
-  });
   let before: Reading | undefined;
   let leader: bigint | undefined;
   let lastS = second();
@@ -127,7 +124,7 @@ async function readMember(member: MemberInfo, metricsUrl: string, watch: Watch):
         // The leader confirms this read with a round trip to the others. Nothing is written to the log.
         timed(at.range({ key: NO_KEY, countOnly: true }, options)),
       ]);
-      const answered = await Promise.race([answers, ended]);
+      const answered = await unlessAborted(answers, signal);
       const t = second();
       const when = { member: member.name, t, seconds: t - lastS };
       lastS = t;
@@ -173,6 +170,15 @@ async function readMember(member: MemberInfo, metricsUrl: string, watch: Watch):
   } finally {
     agent.destroy();
   }
+}
+
+/** Undefined if the signal aborts first. A race with one promise for the whole watch would keep every answer in memory. */
+function unlessAborted<T>(answer: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => resolve(undefined);
+    signal.addEventListener('abort', abort);
+    answer.finally(() => signal.removeEventListener('abort', abort)).then(resolve, reject);
+  });
 }
 
 /** The last part of a timeline, as if the watch had begun with it. */
