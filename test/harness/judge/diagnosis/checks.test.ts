@@ -129,3 +129,9 @@ it('does not call plain HTTP on this machine encrypted or closed', () => {
   const limited = checksOf(healthy, { ...FACTS, endpoints }).filter(({ isLimited }) => isLimited);
   expect(limited.map(({ name }) => name)).toEqual(['encrypted connections', 'closed client port']);
 });
+
+it('does not say that the clocks agree if one was not read', () => {
+  const endpoints = [FACTS.endpoints[0]!, { member: 'etcd-2', usesTls: true, isLoopback: false }];
+  const clocks = checksOf(timeline(), { ...FACTS, endpoints }).find(({ name }) => name === 'clocks');
+  expect(clocks).toMatchObject({ verdict: 'inconclusive', text: 'Not known: no clock of etcd-2 was read' });
+});

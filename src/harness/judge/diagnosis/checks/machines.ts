@@ -37,6 +37,8 @@ export const clocks: CheckRule = {
     const apartS = Math.max(0, ahead.clockAheadS - behind.clockAheadS);
     // Each clock is read in whole seconds.
     const isGood = apartS <= limit + 1;
+    const unread = facts.endpoints.filter(({ clockAheadS }) => clockAheadS === undefined).map(({ member }) => member);
+    if (isGood && unread.length > 0) return outcome(undefined, `Not known: no clock of ${namesText(unread)} was read`);
     const text = isGood
       ? 'The clocks of the members agree'
       : `The clock of ${ahead.member} is ${formatNumber(apartS)} s ahead of ${behind.member}: set up NTP`;
