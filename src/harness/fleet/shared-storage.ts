@@ -58,7 +58,7 @@ const MOST_TURN_MS = 4_000;
 /** A turn is long enough for this many syncs. */
 const SYNCS_PER_TURN = 12;
 
-/** Undefined if the search failed. */
+/** Undefined if the search failed or was interrupted. */
 export async function findSharedStorage(
   agents: readonly Agent[],
   path: string | undefined,
@@ -85,7 +85,8 @@ export async function findSharedStorage(
         leftS: ((turns - done) * (turnMs + SETTLE_MS)) / 1_000,
       });
     const rounds: Round[] = [];
-    for (let i = 0; i < ROUNDS && !signal.aborted; i++) {
+    for (let i = 0; i < ROUNDS; i++) {
+      if (signal.aborted) return undefined;
       progress(i * (agents.length + 1));
       const quietMs = await medians(turnMs);
       const busyMs: Record<string, Record<string, number>> = {};

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
-import { sharedStorage, type Round } from '../../../src/harness/fleet/shared-storage.ts';
+import { realClock } from '../../../src/common/platform/clock.ts';
+import { findSharedStorage, sharedStorage, type Round } from '../../../src/harness/fleet/shared-storage.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd'];
 
@@ -57,4 +58,9 @@ describe('shared storage', () => {
   it('is not claimed without figures', () => {
     expect(sharedStorage(HOSTS, [])).toEqual([]);
   });
+});
+
+it('has no answer if the search was interrupted', async () => {
+  const environment = { clock: realClock(), signal: AbortSignal.abort(), onProgress() {}, onNotice() {} };
+  expect(await findSharedStorage([], undefined, environment)).toBeUndefined();
 });
