@@ -18,7 +18,6 @@ import { parseArgs } from 'node:util';
 import { connectControl } from '../../dist/harness/cluster/control/index.js';
 import { memberFlags, planMembers } from '../../dist/harness/cluster/spawned.js';
 import { MemberProcess } from '../../dist/harness/cluster/member-process.js';
-import { freePorts } from '../../dist/harness/cluster/ports.js';
 import { ratioOf } from '../../dist/harness/results/stats/index.js';
 
 const { values: options } = parseArgs({
@@ -49,7 +48,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 const hostOf = (member) => new URL(member.clientUrl).host;
 
 async function planCluster(kind, name) {
-  const plans = planMembers(3, await freePorts(6), join(root, name));
+  const plans = await planMembers({ kind, members: 3 }, join(root, name), 'http');
   const [file, leading, more] =
     kind === 'etcd'
       ? [options.etcd, [], ['--logger=zap']]

@@ -21,19 +21,12 @@ export async function startServers(etcd: string, program: string): Promise<Serve
     members: 1,
     // Logins then take no time.
     flags: ['--bcrypt-cost=4'],
-    dataRoot: existsSync(MEMORY) ? MEMORY : undefined,
-    clock: realClock(),
-    readyTimeoutMs: READY_MS,
-    signal: undefined,
+    ...(existsSync(MEMORY) && { dataRoot: MEMORY }),
   };
+  const options = { clock: realClock(), readyTimeoutMs: READY_MS };
   const starting = [
-    spawnCluster({
-      ...shared,
-      kind: 'bundled',
-      file: process.execPath,
-      leadingArgs: [fileURLToPath(program), 'serve'],
-    }),
-    spawnCluster({ ...shared, kind: 'etcd', file: etcd, leadingArgs: [] }),
+    spawnCluster([process.execPath, fileURLToPath(program), 'serve'], { ...shared, kind: 'bundled' }, options),
+    spawnCluster([etcd], { ...shared, kind: 'etcd', binary: etcd }, options),
   ];
   const settled = await Promise.allSettled(starting);
   const [ours, theirs] = settled.map((result) => (result.status === 'fulfilled' ? result.value : undefined));

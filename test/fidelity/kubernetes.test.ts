@@ -41,7 +41,9 @@ describe.skipIf(KUBERNETES === '')('Kubernetes on the bundled cluster (needs KUB
       return JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'pod', namespace: 'strict' }, spec });
     };
     const create = (pod: string): Promise<string> => plane.kubectl(['create', '--dry-run=server', '-f', '-'], pod);
-    expect(await create(podOf(generatorJob({ ...options, count: 8 })))).toContain('pod/pod created');
+    expect(await create(podOf(generatorJob({ ...options, args: ['fleet', 'agent'], completions: 8 })))).toContain(
+      'pod/pod created',
+    );
     const probe = standaloneJob({ image: 'etcdmark', path: '/var/lib/etcd', tolerated: [] });
     await expect(create(podOf(probe))).rejects.toThrow(/violates PodSecurity.*hostPath/);
   }, 300_000);

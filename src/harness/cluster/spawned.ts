@@ -224,7 +224,7 @@ interface MemberPlan {
 }
 
 /** Each member has two ports. Any further ports are those of their links. */
-async function planMembers(spec: StartedSpec, root: string, scheme: string): Promise<MemberPlan[]> {
+export async function planMembers(spec: StartedSpec, root: string, scheme: string): Promise<MemberPlan[]> {
   const count = spec.members;
   const needed = (spec.linkRttMs === undefined ? 2 : 3) * count;
   const firstPort = spec.kind === 'bundled' ? spec.firstPort : undefined;
@@ -239,7 +239,7 @@ async function planMembers(spec: StartedSpec, root: string, scheme: string): Pro
 }
 
 /** The flags of one member, the same for etcd and the bundled server. */
-function memberFlags(member: MemberPlan, all: readonly MemberPlan[], more: readonly string[]): string[] {
+export function memberFlags(member: MemberPlan, all: readonly MemberPlan[], more: readonly string[]): string[] {
   return [
     `--name=${member.name}`,
     `--data-dir=${member.dataDir}`,

@@ -52,7 +52,7 @@ describe('parseMetrics', () => {
 });
 
 describe('buckets', () => {
-  const reading = (fsyncs: number[]) => readingOf('m', 0, metrics({ fsyncs })).walFsync;
+  const reading = (fsyncs: number[]) => readingOf('m', 0, metrics({ fsyncs })).walFsync!;
 
   it('subtract the earlier reading', () => {
     const between = bucketsBetween(reading([10, 0, 0, 0]), reading([15, 5, 0, 0]));
