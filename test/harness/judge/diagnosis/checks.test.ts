@@ -135,3 +135,20 @@ it('does not say that the clocks agree if one was not read', () => {
   const clocks = checksOf(timeline(), { ...FACTS, endpoints }).find(({ name }) => name === 'clocks');
   expect(clocks).toMatchObject({ verdict: 'inconclusive', text: 'Not known: no clock of etcd-2 was read' });
 });
+
+it.each(['one version', 'followers keep up', 'room in the database', 'certificates', 'closed client port'])(
+  'does not pass "%s" for a member that never answered',
+  (check) => {
+    const plain = timeline();
+    const whole = {
+      ...plain,
+      members: plain.members.map((member) => ({ ...member, version: '3.6.16' })),
+      samples: plain.samples.map((sample) => ({ ...sample, appliedIndex: 7 })),
+    };
+    const members = [...whole.members, { name: 'silent', endpoint: 'silent:2379' }];
+    const endpoints = [...FACTS.endpoints, { member: 'silent', usesTls: true, isLoopback: false }];
+    const [before, after] = [checksOf(whole, FACTS), checksOf({ ...whole, members }, { ...FACTS, endpoints })];
+    expect(before.find(({ name }) => name === check)?.verdict).toBe('pass');
+    expect(after.find(({ name }) => name === check)?.text).toMatch(/^Not known: no \w+ of silent was read$/);
+  },
+);

@@ -3,17 +3,19 @@ import { isNearQuota } from '../../quota.ts';
 import { countOf, formatBytes, formatCount, formatSeconds, formatShare } from '../../../results/run/index.ts';
 import { quotaShare } from '../case.ts';
 import type { MemberSample } from '../timeline.ts';
-import { outcome, type CheckRule } from './check.ts';
+import { outcome, unanswered, unlessUnread, type CheckRule } from './check.ts';
 
 export const quota: CheckRule = {
   id: 'room in the database',
   limit: 'quotaFullShare',
-  check({ last, limits }) {
+  check(context) {
+    const { last, limits } = context;
     const fullest = [...last].sort((a, b) => quotaShare(b) - quotaShare(a))[0];
     if (fullest?.databaseBytes === undefined || fullest.quotaBytes === undefined) return undefined;
     const share = quotaShare(fullest);
     const text = `${formatBytes(fullest.databaseBytes)} of ${formatBytes(fullest.quotaBytes)} (${formatShare(share)})`;
-    return outcome(!isNearQuota(fullest.databaseBytes, fullest.quotaBytes, limits), text);
+    const hasRoom = !isNearQuota(fullest.databaseBytes, fullest.quotaBytes, limits);
+    return unlessUnread(outcome(hasRoom, text), 'size', unanswered(context));
   },
 };
 

@@ -3,7 +3,7 @@ import { formatBytes, formatMs, formatNumber } from '../../../results/run/index.
 import { namesText } from '../causes/phrases.ts';
 import { longestOf, ofKind } from '../events.ts';
 import { commitWarning, memberDisks } from '../member-disk.ts';
-import { outcome, type CheckRule } from './check.ts';
+import { lacking, outcome, unlessUnread, type CheckRule } from './check.ts';
 
 export const diskSpeed: CheckRule = {
   id: 'quick disk',
@@ -37,12 +37,10 @@ export const clocks: CheckRule = {
     const apartS = Math.max(0, ahead.clockAheadS - behind.clockAheadS);
     // Each clock is read in whole seconds.
     const isGood = apartS <= limit + 1;
-    const unread = facts.endpoints.filter(({ clockAheadS }) => clockAheadS === undefined).map(({ member }) => member);
-    if (isGood && unread.length > 0) return outcome(undefined, `Not known: no clock of ${namesText(unread)} was read`);
     const text = isGood
       ? 'The clocks of the members agree'
       : `The clock of ${ahead.member} is ${formatNumber(apartS)} s ahead of ${behind.member}: set up NTP`;
-    return outcome(isGood, text);
+    return unlessUnread(outcome(isGood, text), 'clock', lacking(facts.endpoints, 'clockAheadS'));
   },
 };
 

@@ -2,7 +2,7 @@
 import { countOf, formatCount, formatMs, formatSeconds } from '../../../results/run/index.ts';
 import { earlierChanges, isWatched } from '../case.ts';
 import { spanText } from '../causes/phrases.ts';
-import { outcome, type CheckRule } from './check.ts';
+import { outcome, unanswered, unlessUnread, type CheckRule } from './check.ts';
 
 export const memberCount: CheckRule = {
   id: 'odd number of members',
@@ -27,14 +27,16 @@ export const versions: CheckRule = {
     const known = [...new Set(timeline.members.flatMap(({ version }) => version ?? []))].sort();
     if (known.length === 0) return undefined;
     const text = known.length === 1 ? `All members run etcd ${known[0]}` : `Members run etcd ${known.join(' and ')}`;
-    return outcome(known.length === 1, text);
+    const unread = timeline.members.filter(({ version }) => version === undefined).map(({ name }) => name);
+    return unlessUnread(outcome(known.length === 1, text), 'version', unread);
   },
 };
 
 export const followerLag: CheckRule = {
   id: 'followers keep up',
   limit: 'followerLag',
-  check({ last }, limit) {
+  check(context, limit) {
+    const { last } = context;
     const indexes = last.flatMap(({ source, appliedIndex }) => (source === undefined ? (appliedIndex ?? []) : []));
     if (indexes.length < 2) return undefined;
     // The members were not asked at the same instant, so a small difference means nothing.
@@ -44,7 +46,7 @@ export const followerLag: CheckRule = {
     const text = isGood
       ? `The members are at most ${formatCount(lag)} entries apart`
       : `${slowest.member} is ${formatCount(lag)} entries behind`;
-    return outcome(isGood, text);
+    return unlessUnread(outcome(isGood, text), 'progress', unanswered(context));
   },
 };
 

@@ -1,6 +1,6 @@
 /** Checks of who can read the data. */
 import { countOf } from '../../../results/run/index.ts';
-import { outcome, type CheckRule } from './check.ts';
+import { lacking, outcome, unlessUnread, type CheckRule } from './check.ts';
 
 export const certificates: CheckRule = {
   id: 'certificates',
@@ -16,7 +16,8 @@ export const certificates: CheckRule = {
     const isGood = first.days >= limit;
     const when = first.days < 0 ? 'has expired' : `expires in ${countOf(Math.floor(first.days), 'day')}`;
     const text = `The certificate of ${first.member} ${when}${isGood ? '' : ': etcdmark runbook renew-certificates'}`;
-    return outcome(isGood, text);
+    const withTls = facts.endpoints.filter(({ usesTls }) => usesTls);
+    return unlessUnread(outcome(isGood, text), 'certificate', lacking(withTls, 'certificateEndsAtMs'));
   },
 };
 
@@ -53,7 +54,7 @@ export const openPort: CheckRule = {
       open.length === 0
         ? 'No member answers others without a certificate'
         : `${names(open)} ${open.length === 1 ? 'answers' : 'answer'} everybody who reaches the port: set --client-cert-auth, or close it with a firewall`;
-    return outcome(open.length === 0, text);
+    return unlessUnread(outcome(open.length === 0, text), 'answer', lacking(facts.endpoints, 'acceptsAnybody'));
   },
 };
 
