@@ -4,6 +4,9 @@ import type { Evidence, Recommendation, MeasuredRun } from '../results/run/index
 import { BUNDLED_NOTE, isBundled } from './evidence.ts';
 import type { Case } from './evidence.ts';
 import { quotaFor } from './quota.ts';
+import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+
+const { apiserverCompaction, quotaMax, retentionDefault, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
 
 /** How fast the database grew under the load. Only for runs that were stored without an expected size. */
 interface Growth {
@@ -32,7 +35,7 @@ export function capacity(context: Case): Recommendation[] {
 }
 
 function quota(context: Case): Recommendation {
-  const { run, facts, thresholds } = context;
+  const { run, facts } = context;
   const current = (run.target.fill ?? run.target).isQuotaRaised
     ? null
     : (run.target.settings?.quotaBackendBytes ?? null);
@@ -41,7 +44,7 @@ function quota(context: Case): Recommendation {
     flag: '--quota-backend-bytes',
     unit: 'bytes',
     current,
-    source: thresholds.quotaMax.source,
+    source: quotaMax.source,
   };
   const need = neededBytes(context);
   if (need === undefined) {
@@ -54,9 +57,9 @@ function quota(context: Case): Recommendation {
     };
   }
   const fileBytes = run.server.dbSizeBytes ?? 0;
-  const recommended = quotaFor(need.bytes, { fileBytes, quotaBytes: current ?? undefined }, thresholds);
-  const [bytes, usual] = [Math.max(need.bytes, fileBytes), quotaFor(need.bytes, { fileBytes }, thresholds)];
-  const max = thresholds.quotaMax.value;
+  const recommended = quotaFor(need.bytes, { fileBytes, quotaBytes: current ?? undefined });
+  const [bytes, usual] = [Math.max(need.bytes, fileBytes), quotaFor(need.bytes, { fileBytes })];
+  const max = quotaMax.value;
   const above = `A database of ${formatBytes(bytes)} needs a quota above the ${formatBytes(max)} that etcd recommends as the maximum: make it smaller if you can`;
   const because = [
     ...(usual > max ? [{ text: above }] : []),
@@ -81,7 +84,7 @@ interface Size {
   readonly because: Evidence[];
 }
 
-function neededBytes({ run, facts, thresholds }: Case): Size | undefined {
+function neededBytes({ run, facts }: Case): Size | undefined {
   if (facts.expectedDbBytes !== undefined) {
     const { expectedDbBytes: bytes, horizon } = facts;
     const text = `If this load goes on, its objects and their history make a database of about ${formatBytes(bytes)}`;
@@ -98,14 +101,14 @@ function neededBytes({ run, facts, thresholds }: Case): Size | undefined {
     return { bytes, because: [{ text, metric: 'server.dbSizeBytes', value: bytes, unit: 'bytes' }] };
   }
   // With a compaction every R seconds, up to 2 R seconds of history remain.
-  const spanS = 2 * thresholds.apiserverCompaction.value;
+  const spanS = 2 * apiserverCompaction.value;
   const bytes = (run.server.dbSizeStartBytes ?? 0) + growth.bytesPerS * spanS;
-  const text = `kube-apiserver compacts every ${formatSeconds(thresholds.apiserverCompaction.value)}, so the database holds up to ${formatSeconds(spanS)} of history: about ${formatBytes(bytes)} (estimate)`;
+  const text = `kube-apiserver compacts every ${formatSeconds(apiserverCompaction.value)}, so the database holds up to ${formatSeconds(spanS)} of history: about ${formatBytes(bytes)} (estimate)`;
   return { bytes, because: [growth.evidence, { text, value: bytes, unit: 'bytes' }] };
 }
 
 /** In Kubernetes no value helps, because kube-apiserver compacts the history itself. */
-function retention({ run, thresholds }: Case): Recommendation {
+function retention({ run }: Case): Recommendation {
   const { autoCompactionMode, autoCompactionRetention } = run.target.settings ?? {};
   const isByRevision = autoCompactionMode === 'revision' && autoCompactionRetention !== '0';
   return {
@@ -116,12 +119,12 @@ function retention({ run, thresholds }: Case): Recommendation {
     current: autoCompactionRetention ?? null,
     recommended: autoCompactionRetention ?? '0',
     because: [
-      { text: `kube-apiserver compacts the history every ${formatSeconds(thresholds.apiserverCompaction.value)}` },
+      { text: `kube-apiserver compacts the history every ${formatSeconds(apiserverCompaction.value)}` },
       {
-        text: `Only an etcd without Kubernetes needs this setting; ${formatSeconds(thresholds.retentionDefault.value)} is usual`,
+        text: `Only an etcd without Kubernetes needs this setting; ${formatSeconds(retentionDefault.value)} is usual`,
       },
     ],
-    source: `${thresholds.apiserverCompaction.source}; ${thresholds.retentionDefault.source}`,
+    source: `${apiserverCompaction.source}; ${retentionDefault.source}`,
   };
 }
 
@@ -131,15 +134,15 @@ export function keepsLogUntilSnapshot(version: string): boolean {
 }
 
 /** snapshot-count: after how many entries etcd takes a snapshot. */
-function snapshotCount({ run, thresholds }: Case): Recommendation {
+function snapshotCount({ run }: Case): Recommendation {
   const current = run.target.settings?.snapshotCount ?? null;
-  const wanted = thresholds.snapshotCount.value;
+  const wanted = DEFAULT_THRESHOLDS.snapshotCount.value;
   const head = {
     setting: 'snapshot-count',
     flag: '--snapshot-count',
     unit: 'entries',
     current,
-    source: thresholds.snapshotCount.source,
+    source: DEFAULT_THRESHOLDS.snapshotCount.source,
   };
   if (!keepsLogUntilSnapshot(run.target.version) && current !== null && current > wanted) {
     const because = [{ text: 'From etcd 3.6 on, a lower value saves no memory' }];
@@ -164,9 +167,9 @@ function snapshotCount({ run, thresholds }: Case): Recommendation {
       settle: 'Check the members’ command line. The default is 10,000 in etcd 3.6 and 100,000 before',
     };
   }
-  if (current > wanted && writesPerS > 0 && wanted / writesPerS < thresholds.snapshotIntervalMin.value) {
+  if (current > wanted && writesPerS > 0 && wanted / writesPerS < snapshotIntervalMin.value) {
     because.push({
-      text: `A lower value would cause a snapshot more often than every ${formatSeconds(thresholds.snapshotIntervalMin.value)}`,
+      text: `A lower value would cause a snapshot more often than every ${formatSeconds(snapshotIntervalMin.value)}`,
     });
     return { ...head, answer: 'keep', recommended: current, because };
   }

@@ -2,16 +2,18 @@
 import { type Evidence, formatShare, type Latency, type MeasuredRun, type MemberSample } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { excessMs, SLOW_SHARE } from './disk/percentile.ts';
-import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
+import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+
+const { cpuBusy, cpuDenied, ownProcessors, waitedForProcessor } = DEFAULT_THRESHOLDS;
 
 /** A Run, or the part of it that one member has. */
 export type Loaded = Pick<MeasuredRun, 'total' | 'generator' | 'server' | 'samples' | 'profile'> & Partial<MeasuredRun>;
 
 /** Evidence that a member used all the CPU time it can, or often waited for more. */
-export function cpuShortage(run: Loaded, thresholds: Thresholds): Evidence | undefined {
-  const busy = highestMean(run, 'cpuPercent', thresholds.cpuBusy.value, (share) => `used ${share} of its CPUs`);
+export function cpuShortage(run: Loaded): Evidence | undefined {
+  const busy = highestMean(run, 'cpuPercent', cpuBusy.value, (share) => `used ${share} of its CPUs`);
   const waited = (share: string): string => `waited for a CPU ${share} of the time`;
-  return busy ?? highestMean(run, 'cpuDeniedPercent', thresholds.cpuDenied.value, waited);
+  return busy ?? highestMean(run, 'cpuDeniedPercent', cpuDenied.value, waited);
 }
 
 /** The most that one request can have waited for a CPU. It can pass through every member. */
@@ -53,17 +55,16 @@ interface Wait {
 
 /** For each member, in order of time. In a member that uses all its CPUs, work waits where the kernel does not see it. */
 function waitsOf({ samples = [] }: Loaded): Wait[][] {
-  const busyPercent = DEFAULT_THRESHOLDS.cpuBusy.value;
   const waitIn = ({ t, member, metrics }: MemberSample, i: number, all: readonly MemberSample[]): Wait => {
     const { cpuPercent = 0, cpuDeniedPercent = 0 } = metrics;
     const fromS = all[i - 1]?.t ?? t - 1;
-    const share = cpuPercent >= busyPercent ? 1 : cpuDeniedPercent / 100;
+    const share = cpuPercent >= cpuBusy.value ? 1 : cpuDeniedPercent / 100;
     return {
       member,
       fromS,
       toS: t,
       ms: 1_000 * share * (t - fromS),
-      isBehind: cpuPercent + cpuDeniedPercent >= busyPercent,
+      isBehind: cpuPercent + cpuDeniedPercent >= cpuBusy.value,
     };
   };
   const members = [...new Set(samples.map(({ member }) => member))];
@@ -84,7 +85,7 @@ function longestOf(waits: readonly Wait[]): number {
  * Evidence that other programs took the processors of this machine: a member waited for one longer than it ran, although the run used only
  * a part of them. Empty if they did not, or if the members run elsewhere.
  */
-export function otherPrograms(run: Loaded, thresholds: Thresholds = DEFAULT_THRESHOLDS): Evidence[] {
+export function otherPrograms(run: Loaded): Evidence[] {
   const { target, environment, server, generator, total, events = [] } = run;
   const { cpuUsPerOp } = server;
   // A member that this run paused waits too.
@@ -96,8 +97,8 @@ export function otherPrograms(run: Loaded, thresholds: Thresholds = DEFAULT_THRE
   const [worst] = [...meansOf(run, 'cpuDeniedPercent')]
     .map(([member, waited]) => ({ member, share: waited / (waited + (ran.get(member) ?? 0)) }))
     .sort((a, b) => b.share - a.share);
-  if (worst === undefined || !(worst.share > thresholds.waitedForProcessor.value)) return [];
-  if (used >= thresholds.ownProcessors.value) return [];
+  if (worst === undefined || !(worst.share > waitedForProcessor.value)) return [];
+  if (used >= ownProcessors.value) return [];
   const { member, share } = worst;
   return [
     {

@@ -1,5 +1,5 @@
 /** Which quota a database needs. */
-import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
+import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 /** What is known of an etcd that exists. */
 export interface PresentDatabase {
@@ -12,20 +12,17 @@ export interface PresentDatabase {
  * The smallest usual quota that leaves room for `neededBytes` and for the present file. A present quota that does so is kept, however
  * large it is: below the size of its file, etcd refuses all writes.
  */
-export function quotaFor(
-  neededBytes: number,
-  { fileBytes = 0, quotaBytes = 0 }: PresentDatabase = {},
-  thresholds: Thresholds = DEFAULT_THRESHOLDS,
-): number {
+export function quotaFor(neededBytes: number, { fileBytes = 0, quotaBytes = 0 }: PresentDatabase = {}): number {
+  const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
   const bytes = Math.max(neededBytes, fileBytes);
   // From etcd's recommended maximum on, the remedy for little room is a smaller database.
-  if (quotaBytes >= thresholds.quotaMax.value && bytes < quotaBytes) return quotaBytes;
-  const fits = (quota: number): boolean => quota > 0 && !isNearQuota(bytes, quota, thresholds);
-  const step = thresholds.quotaDefault.value;
-  const usual = [quotaBytes, step, 2 * step, thresholds.quotaMax.value].find(fits);
-  return usual ?? (Math.floor(bytes / thresholds.quotaFullShare.value / step) + 1) * step;
+  if (quotaBytes >= quotaMax.value && bytes < quotaBytes) return quotaBytes;
+  const fits = (quota: number): boolean => quota > 0 && !isNearQuota(bytes, quota);
+  const step = quotaDefault.value;
+  const usual = [quotaBytes, step, 2 * step, quotaMax.value].find(fits);
+  return usual ?? (Math.floor(bytes / quotaFullShare.value / step) + 1) * step;
 }
 
-export function isNearQuota(fileBytes: number, quotaBytes: number, { quotaFullShare }: Thresholds): boolean {
+export function isNearQuota(fileBytes: number, quotaBytes: number, { quotaFullShare } = DEFAULT_THRESHOLDS): boolean {
   return quotaBytes > 0 && fileBytes >= quotaBytes * quotaFullShare.value;
 }

@@ -123,7 +123,7 @@ function excuseFor(run: MeasuredRun, { metric, comparison, value }: Threshold): 
     return { doubt: 'shared', text: `${sharedDiskText(run)}.`, next: aloneStep(run) };
   const [others] = isDisk ? [] : otherPrograms(run);
   // An assessment asks about the disk, and its members share the CPUs of the test machine with the load.
-  const shortage = !isDisk && run.disk && run.target.kind !== 'endpoints' && cpuShortage(run, DEFAULT_THRESHOLDS);
+  const shortage = !isDisk && run.disk && run.target.kind !== 'endpoints' && cpuShortage(run);
   const busy =
     others?.text ?? (shortage && `${shortage.text}: this machine is short of CPU, which is no fault of the disk`);
   const ofCpu = { doubt: 'cpu', text: `${busy}.`, next: CPU_STEP };

@@ -9,7 +9,6 @@ import { findings } from './findings/index.ts';
 import { bottleneckOf } from './findings/load.ts';
 import { headline, judge, type Judgement } from './run-reasons.ts';
 import { RAISED_ONLY } from './settings-text.ts';
-import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
 import { timeouts } from './timeouts.ts';
 
 export function judgeRun(measured: MeasuredRun): Run {
@@ -39,7 +38,7 @@ export function judgementOf(run: Run): Judgement & Advice {
     reasons[0]?.verdict === verdict
       ? headline(verdict, reasons, run)
       : `The verdict was ${verdict} when the run was measured.`;
-  const { cause = causeOfRun({ run, facts: run.facts ?? {}, thresholds: DEFAULT_THRESHOLDS }, reasons) } = run;
+  const { cause = causeOfRun({ run, facts: run.facts ?? {} }, reasons) } = run;
   return { verdict, headline: text, reasons, ...adviceOf(run), ...definedOf({ cause }) };
 }
 
@@ -54,8 +53,8 @@ export interface Advice {
  * in the Run. The findings and recommendations stored in the Run are ignored. A run whose volume ran full shows nothing about the
  * settings.
  */
-export function advise(run: MeasuredRun, facts: Facts = {}, thresholds: Thresholds = DEFAULT_THRESHOLDS): Advice {
-  const context: Case = { run, facts: { ...run.facts, ...facts }, thresholds };
+export function advise(run: MeasuredRun, facts: Facts = {}): Advice {
+  const context: Case = { run, facts: { ...run.facts, ...facts } };
   const isFull = fullVolumeText(run) !== undefined;
   const cause = causeOfRun(context, judge(run).reasons);
   const recommendations = isFull ? [] : [...timeouts(context), ...capacity(context)];

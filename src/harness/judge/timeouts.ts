@@ -2,8 +2,11 @@
 import { countOf, formatMs, isMeasured } from '../results/run/index.ts';
 import type { Evidence, Need, PeerRtt, Probe, Recommendation, Settings } from '../results/run/index.ts';
 import { diskFigure, longestProbedSync, longestSync, peerRtt, probedFigure } from './evidence.ts';
-import type { Case, DiskFigure, KnownRtt, LongestSync } from './evidence.ts';
-import { DEFAULT_THRESHOLDS, type Thresholds } from './thresholds.ts';
+import type { Case, DiskFigure, Timed } from './evidence.ts';
+import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+
+const { heartbeatDefault, heartbeatPerRttMin, electionDefault, electionMax } = DEFAULT_THRESHOLDS;
+const { electionPerRtt, electionPerHeartbeat, electionPerStall, keptElectionPerStall } = DEFAULT_THRESHOLDS;
 
 const HEARTBEAT = { setting: 'heartbeat-interval', flag: '--heartbeat-interval', unit: 'ms' } as const;
 const ELECTION = { setting: 'election-timeout', flag: '--election-timeout', unit: 'ms' } as const;
@@ -13,18 +16,17 @@ const MEASURE_RTT = 'To measure the round trip, run on one member: etcdmark prob
 /** What the timeouts depend on, from a Run or from a probe. */
 interface TimeoutCase {
   readonly settings: Settings;
-  readonly measured: KnownRtt | undefined;
+  readonly measured: Timed | undefined;
   /** Why the round trip is not known. */
   readonly unknown: string;
   /** How to find it out. */
   readonly settle?: string;
   readonly disk: DiskFigure | undefined;
-  readonly longest: LongestSync;
-  readonly thresholds: Thresholds;
+  readonly longest: Timed;
 }
 
 export function timeouts(context: Case): Recommendation[] {
-  const { run, thresholds } = context;
+  const { run } = context;
   const settings = run.target.settings ?? {};
   const unknown = noRttReason(context);
   return timeoutsFor({
@@ -33,7 +35,6 @@ export function timeouts(context: Case): Recommendation[] {
     unknown,
     disk: diskFigure(context),
     longest: longestSync(run),
-    thresholds,
   });
 }
 
@@ -53,25 +54,24 @@ export function probeTimeouts(probe: Probe): Recommendation[] {
 export function peerTimeouts(probes: readonly Probe[], peers: readonly ProbedPeer[]): Recommendation[] {
   const [slowest] = probes.toSorted((a, b) => (b.walFsyncMs.p999 ?? 0) - (a.walFsyncMs.p999 ?? 0));
   if (slowest === undefined || peers.length === 0) return [];
-  const thresholds = DEFAULT_THRESHOLDS;
-  const disk = probedFigure(slowest, thresholds);
+  const disk = probedFigure(slowest);
   const longest = probes.map(longestProbedSync).reduce((a, b) => (b.value > a.value ? b : a));
   const farthest = farthestPeer(peers);
   const measured = farthest && probedRtt(farthest, peers);
   const unknown = 'All peers are on this machine, so their round trip does not show the network between the members';
   const port = peers[0]!.address.split(':').at(-1)!;
   const settle = `The measured round trips were not used, because all peers are on this machine. Name a member on another one: etcdmark probe --peer OTHER-MEMBER:${port}`;
-  return timeoutsFor({ settings: {}, measured, unknown, settle, disk, longest, thresholds });
+  return timeoutsFor({ settings: {}, measured, unknown, settle, disk, longest });
 }
 
 /** The timeouts for a disk and a network that are only planned. */
 export function plannedTimeouts(rttMs: number, longestSyncMs: number, settings: Settings): Omit<NetworkCase, 'when'> {
-  const context = { settings, thresholds: DEFAULT_THRESHOLDS, longest: { value: longestSyncMs } };
+  const context = { settings, longest: { value: longestSyncMs } };
   const heartbeatMs = recommendHeartbeat(rttMs, context);
   return { heartbeatMs, electionMs: recommendElection(heartbeatMs, rttMs, context) };
 }
 
-type Bounds = Pick<TimeoutCase, 'settings' | 'thresholds'> & { readonly longest: Pick<LongestSync, 'value'> };
+type Bounds = Pick<TimeoutCase, 'settings'> & { readonly longest: Pick<Timed, 'value'> };
 
 interface FarthestPeer {
   readonly address: string;
@@ -93,11 +93,11 @@ export function farthestPeer(peers: readonly ProbedPeer[]): FarthestPeer | undef
     .sort((a, b) => b.rtt.meanMs - a.rtt.meanMs)[0];
 }
 
-function probedRtt({ address, rtt }: FarthestPeer, peers: readonly ProbedPeer[]): KnownRtt {
+function probedRtt({ address, rtt }: FarthestPeer, peers: readonly ProbedPeer[]): Timed {
   const { size } = new Set(peers.map((peer) => peer.address));
   const among = size === 1 ? '' : `, the farthest of ${size} peers`;
   const text = `Mean round trip ${formatMs(rtt.meanMs)}, p99 ${formatMs(rtt.p99Ms ?? rtt.meanMs)} over ${countOf(rtt.samples ?? 0, 'sample')} to ${address}${among}`;
-  return { rtt, evidence: { text, metric: 'peers.requestMs.mean', value: rtt.meanMs, unit: 'ms' } };
+  return { text, metric: 'peers.requestMs.mean', value: rtt.meanMs, unit: 'ms' };
 }
 
 function isLoopback(address: string): boolean {
@@ -105,10 +105,10 @@ function isLoopback(address: string): boolean {
 }
 
 function timeoutsFor(context: TimeoutCase): Recommendation[] {
-  const { settings, measured, thresholds } = context;
+  const { settings, measured } = context;
   const currentHeartbeat = settings.heartbeatIntervalMs ?? null;
   const currentElection = settings.electionTimeoutMs ?? null;
-  const source = thresholds.heartbeatPerRttMin.source;
+  const source = heartbeatPerRttMin.source;
   const heartbeat = { ...HEARTBEAT, current: currentHeartbeat, need: heartbeatNeed(context), source };
   const election = { ...ELECTION, current: currentElection, need: electionNeed(heartbeat.need.value, context), source };
   const disk = diskFirst(context);
@@ -137,9 +137,9 @@ function timeoutsFor(context: TimeoutCase): Recommendation[] {
       },
     ];
   }
-  const heartbeatMs = recommendHeartbeat(measured.rtt.meanMs, context);
-  const because = [...disk, measured.evidence];
-  const electionMs = recommendElection(heartbeatMs, measured.rtt.meanMs, context);
+  const heartbeatMs = recommendHeartbeat(measured.value, context);
+  const because = [...disk, measured];
+  const electionMs = recommendElection(heartbeatMs, measured.value, context);
   return [
     { ...heartbeat, ...answer(currentHeartbeat, heartbeatMs), because },
     {
@@ -169,7 +169,7 @@ interface NetworkCase {
 
 /** The timeouts for the usual distances between members. */
 function networkCases(context: TimeoutCase): NetworkCase[] {
-  const { rttInOneZone, rttAcrossZones, rttAcrossRegions } = context.thresholds;
+  const { rttInOneZone, rttAcrossZones, rttAcrossRegions } = DEFAULT_THRESHOLDS;
   const cases: readonly (readonly [string, number])[] = [
     [`one zone (under ${formatMs(rttInOneZone.value)})`, rttInOneZone.value],
     [`several zones (to ${formatMs(rttAcrossZones.value)})`, rttAcrossZones.value],
@@ -183,25 +183,24 @@ function networkCases(context: TimeoutCase): NetworkCase[] {
 }
 
 /** The round trip, but at least etcd's default. A present value that is long enough is kept: distributions choose longer ones on purpose. */
-function recommendHeartbeat(rttMs: number, { settings, thresholds }: Bounds): number {
+function recommendHeartbeat(rttMs: number, { settings }: Bounds): number {
   const current = settings.heartbeatIntervalMs;
-  if (current !== undefined && current >= rttMs * thresholds.heartbeatPerRttMin.value) return current;
-  return Math.max(thresholds.heartbeatDefault.value, roundUp(rttMs, 10));
+  if (current !== undefined && current >= rttMs * heartbeatPerRttMin.value) return current;
+  return Math.max(heartbeatDefault.value, roundUp(rttMs, 10));
 }
 
 function heartbeatNeed(context: TimeoutCase): Need {
-  const rttMs = context.measured?.rtt.meanMs;
+  const rttMs = context.measured?.value;
   const value = recommendHeartbeat(rttMs ?? 0, { ...context, settings: {} });
   if (rttMs === undefined)
     return { value, because: `for a round trip of up to ${formatMs(value)}; it was not measured` };
   const because = `the round trip is ${formatMs(rttMs)}`;
   if (value <= recommendHeartbeat(rttMs, context)) return { value, because };
-  return { value: Math.ceil(rttMs * context.thresholds.heartbeatPerRttMin.value), because };
+  return { value: Math.ceil(rttMs * heartbeatPerRttMin.value), because };
 }
 
 /** A longer present value is kept, because it may be deliberate. */
 function recommendElection(heartbeatMs: number, rttMs: number, context: Bounds): number {
-  const { electionDefault, keptElectionPerStall, electionPerStall } = context.thresholds;
   const { electionTimeoutMs } = context.settings;
   const silenceMs = heartbeatMs + context.longest.value;
   const holds = (electionTimeoutMs ?? electionDefault.value) >= silenceMs * keptElectionPerStall.value;
@@ -211,18 +210,13 @@ function recommendElection(heartbeatMs: number, rttMs: number, context: Bounds):
 
 /** A timeout that must be raised gets more reserve than one that is kept. */
 function electionNeed(neededHeartbeatMs: number, context: TimeoutCase): Need {
-  const { settings, measured, thresholds } = context;
-  const rttMs = measured?.rtt.meanMs ?? 0;
+  const { settings, measured } = context;
+  const rttMs = measured?.value ?? 0;
   const heartbeatMs = recommendHeartbeat(rttMs, context);
   const value = recommendElection(heartbeatMs, rttMs, context);
   const isKept = value === settings.electionTimeoutMs;
-  const perStall = thresholds.keptElectionPerStall.value;
-  const least = leastElection(
-    isKept ? Math.min(neededHeartbeatMs, heartbeatMs) : heartbeatMs,
-    rttMs,
-    perStall,
-    context,
-  );
+  const countedMs = isKept ? Math.min(neededHeartbeatMs, heartbeatMs) : heartbeatMs;
+  const least = leastElection(countedMs, rttMs, keptElectionPerStall.value, context);
   const because = isKept && measured === undefined ? 'the round trip was not measured' : least.because;
   return { value: isKept ? Math.min(value, least.value) : value, because };
 }
@@ -231,8 +225,7 @@ function electionNeed(neededHeartbeatMs: number, context: TimeoutCase): Need {
  * The smallest timeout that round trip, heartbeat and disk allow. A leader sends no heartbeat while it waits for its own sync, so a slow
  * sync delays the next heartbeat.
  */
-function leastElection(heartbeatMs: number, rttMs: number, perStall: number, { thresholds, longest }: Bounds): Need {
-  const { electionDefault, electionPerRtt, electionPerHeartbeat, electionMax } = thresholds;
+function leastElection(heartbeatMs: number, rttMs: number, perStall: number, { longest }: Bounds): Need {
   const { value, because } = [
     { value: electionDefault.value, because: `etcd’s default${longest.value > 0 ? ' outlasts the longest sync' : ''}` },
     { value: rttMs * electionPerRtt.value, because: `${electionPerRtt.value} round trips of ${formatMs(rttMs)}` },

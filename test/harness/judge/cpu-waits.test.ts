@@ -7,7 +7,6 @@ import {
   waitFinder,
   waitsExplain,
 } from '../../../src/harness/judge/cpu-waits.ts';
-import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import type { MemberSample } from '../../../src/harness/results/run/index.ts';
 import { bucketed, type Changes, cpuSamples, crowded, exactly, loaded } from './loaded.ts';
 
@@ -20,14 +19,13 @@ it.each([
   [0, 30, 'Member m1 waited for a CPU 30% of the time'],
 ])('a member that runs %i and waits %i percent of the time is short of CPU: %s', (ran, waited, text) => {
   const samples = [...idle, ...cpuSamples('m1', [ran, waited])];
-  expect(cpuShortage(loaded({ samples }), DEFAULT_THRESHOLDS)?.text).toBe(text);
+  expect(cpuShortage(loaded({ samples }))?.text).toBe(text);
 });
 
 it('weighs the use of the CPUs by the time that each sample spans', () => {
-  const [short, long] = cpuSamples('m1', [100, 0], [20, 0]);
+  const [short, long] = cpuSamples('m1', [100, 0], [88, 0]);
   const run = loaded({ samples: [short!, { ...long!, spanS: 3 }, at(9, 0)] });
-  const cpuBusy = { ...DEFAULT_THRESHOLDS.cpuBusy, value: 1 };
-  expect(cpuShortage(run, { ...DEFAULT_THRESHOLDS, cpuBusy })?.value).toBe(40);
+  expect(cpuShortage(run)?.value).toBe(91);
 });
 
 it.each<[string, number, MemberSample[]]>([

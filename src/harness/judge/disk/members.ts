@@ -1,7 +1,7 @@
 /** Hands what the members of a run report about their disks to the checks. */
 import { type Check, clauseOf, type Evidence, isMeasured, type Latency, type Reason } from '../../results/run/index.ts';
 import { cpuShortage, type Loaded, otherPrograms, waitFinder, waitsExplain } from '../cpu-waits.ts';
-import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { commitLimitMs, judgeDisk, lacksSamples, NEXT, ruleOf } from './checks.ts';
 import type { CheckId, Doubt } from './shapes.ts';
 import { longestOf, stallLimitMs } from './stalls.ts';
@@ -32,16 +32,16 @@ function eachMember(run: Loaded): OfMember[] {
 }
 
 /** Of each check the worst member, and the worst check first. Judged by etcd's default timeouts: with longer ones, writes still wait. */
-export function memberChecks(run: Loaded, thresholds: Thresholds = DEFAULT_THRESHOLDS): Check[] {
+export function memberChecks(run: Loaded): Check[] {
   if (run.total.scheduled === 0 || !isMeasured(run.server.walFsyncMs)) return [];
-  const subjects = eachMember(run).flatMap((one) => [stallsOf(one), ...timingsOf(one, run, thresholds)]);
-  return judgeDisk(subjects, { thresholds, isStrict: run.facts?.isStrict }).map((check) =>
+  const subjects = eachMember(run).flatMap((one) => [stallsOf(one), ...timingsOf(one, run)]);
+  return judgeDisk(subjects, { isStrict: run.facts?.isStrict }).map((check) =>
     lacksSamples(check) || check.doubt === 'bucket' ? { ...check, next: stepToDecide(check, run) } : check,
   );
 }
 
 /** The worst five minutes of a member, and its whole time, which has more samples. */
-function timingsOf(one: OfMember, run: Loaded, thresholds: Thresholds): Window[] {
+function timingsOf(one: OfMember, run: Loaded): Window[] {
   const { member, server, windows = [], samples = [] } = one;
   // Early releases stored no commits, and no names. A model slows only the WAL down: the commits go to the disk of this machine.
   const isExpected = isMeasured(run.server.backendCommitMs) || (member !== undefined && isMeasured(server.walFsyncMs));
@@ -51,7 +51,7 @@ function timingsOf(one: OfMember, run: Loaded, thresholds: Thresholds): Window[]
     const { fromS = 0, toS = Infinity, backendCommitMs } = window;
     const timed = { ...window, member, backendCommitMs: hasCommits ? backendCommitMs : undefined, longestMs: null };
     const meanwhile = { ...one, samples: samples.filter(({ t }) => t >= fromS && t <= toS) };
-    return { ...timed, doubts: doubtsOf(meanwhile, timed, thresholds) };
+    return { ...timed, doubts: doubtsOf(meanwhile, timed) };
   });
 }
 
@@ -69,8 +69,8 @@ function stepToDecide(check: Check, { disk, target, durationS = 0 }: Loaded): st
 }
 
 /** The first limit that the disk certainly missed. */
-export function diskFault(run: Loaded, thresholds?: Thresholds): Check | undefined {
-  return memberChecks(run, thresholds).find(({ verdict }) => verdict === 'fail');
+export function diskFault(run: Loaded): Check | undefined {
+  return memberChecks(run).find(({ verdict }) => verdict === 'fail');
 }
 
 /** A check of the members among the other reasons of a run. */
@@ -102,11 +102,11 @@ export function aloneStep({ target }: Loaded): string {
 
 export const CPU_STEP = 'Stop other work on this machine, or use one with more CPUs.';
 
-function doubtsOf(run: Loaded, { walFsyncMs, backendCommitMs }: Window, thresholds: Thresholds): Doubt[] {
-  const busy = otherPrograms(run, thresholds)[0] ?? cpuShortage(run, thresholds);
+function doubtsOf(run: Loaded, { walFsyncMs, backendCommitMs }: Window): Doubt[] {
+  const busy = otherPrograms(run)[0] ?? cpuShortage(run);
   const limits: [CheckId, Latency | undefined, number][] = [
-    ['wal-fsync', walFsyncMs, thresholds.walFsyncHealthyP99.value],
-    ['backend-commit', backendCommitMs, commitLimitMs({ thresholds, isStrict: run.facts?.isStrict })],
+    ['wal-fsync', walFsyncMs, DEFAULT_THRESHOLDS.walFsyncHealthyP99.value],
+    ['backend-commit', backendCommitMs, commitLimitMs({ isStrict: run.facts?.isStrict })],
   ];
   const checks = limits.flatMap(([id, latency, limitMs]) => (latency && waitsExplain(run, latency, limitMs) ? id : []));
   const doubts: Doubt[] = [];
@@ -150,7 +150,7 @@ function longestSyncs(run: Loaded): { longestMs: number; unexcusedMs: number } {
     .map(({ t, member, durationMs = 0 }) => ({ member, durationMs, fromS: t - 1 - durationMs / 1_000, toS: t }));
   if (slow.length === 0) {
     // Without the times of the slow syncs, any wait may have been in them.
-    const isBusy = otherPrograms(run)[0] ?? cpuShortage(run, DEFAULT_THRESHOLDS);
+    const isBusy = otherPrograms(run)[0] ?? cpuShortage(run);
     return { longestMs: maxMs, unexcusedMs: isBusy ? 0 : maxMs };
   }
   const waitedMs = waitFinder(run);

@@ -2,7 +2,7 @@
 import { formatBytes, formatMs, formatNumber, formatShare } from '../../results/run/index.ts';
 import type { Check, Probe, Volume, Warning } from '../../results/run/index.ts';
 import { applyRules, type Rule } from '../rule.ts';
-import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { Doubt } from './shapes.ts';
 import { longestOf, stallVerdict } from './stalls.ts';
 import { unflushed, unsafeMount } from './volume.ts';
@@ -42,7 +42,7 @@ export interface Observations {
   readonly live: Probe['liveEtcd'];
 }
 
-interface WarningRule extends Rule<Observations & { readonly thresholds: Thresholds }, Omit<Warning, 'code'>> {
+interface WarningRule extends Rule<Observations, Omit<Warning, 'code'>> {
   readonly doubt?: Omit<Doubt, 'code'>;
   /** An explanation is not among the things to do. A remark is about what nobody can change. */
   readonly role?: 'explanation' | 'remark';
@@ -206,9 +206,9 @@ export const WARNING_RULES: readonly WarningRule[] = [
     id: 'busy-device',
     limit: 'deviceBusy',
     role: 'explanation',
-    check: ({ before, thresholds }, share) =>
+    check: ({ before }, share) =>
       before &&
-      (before.busyShare > share || before.writesPerS > thresholds.deviceWrites.value) && {
+      (before.busyShare > share || before.writesPerS > DEFAULT_THRESHOLDS.deviceWrites.value) && {
         text: `Before the probe, the disk was already ${formatShare(before.busyShare)} busy with ${formatNumber(before.writesPerS)} writes/s. The result includes that load.`,
       },
   },
@@ -332,8 +332,8 @@ function ruleOf(code: string | undefined): WarningRule | undefined {
   return WARNING_RULES.find(({ id }) => id === code);
 }
 
-export function probeWarnings(observations: Observations, thresholds: Thresholds = DEFAULT_THRESHOLDS): Warning[] {
-  return applyRules(WARNING_RULES, { ...observations, thresholds }, thresholds).map(({ id, text, next, isUnsafe }) => ({
+export function probeWarnings(observations: Observations): Warning[] {
+  return applyRules(WARNING_RULES, observations, DEFAULT_THRESHOLDS).map(({ id, text, next, isUnsafe }) => ({
     code: id,
     ...(isUnsafe && { isUnsafe }),
     text: next ? `${text} ${next}` : text,

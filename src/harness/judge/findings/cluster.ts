@@ -3,7 +3,7 @@ import { countOf, formatBytes, formatShare } from '../../results/run/index.ts';
 import { isBundled } from '../evidence.ts';
 import { unplannedElections } from '../members.ts';
 import { isNearQuota } from '../quota.ts';
-import { ETCD_MIXIN } from '../thresholds.ts';
+import { DEFAULT_THRESHOLDS, ETCD_MIXIN } from '../thresholds.ts';
 import { type FindingRule, MEASUREMENT_RULES } from './finding-rule.ts';
 
 export const CLUSTER_RULES: readonly FindingRule[] = [
@@ -25,9 +25,9 @@ export const CLUSTER_RULES: readonly FindingRule[] = [
     severity: 'critical',
     title: 'The database has almost reached its quota',
     next: 'etcd refuses all writes when its database reaches the quota. Compact, then defragment one member at a time, the leader last. Then find out what fills the database.',
-    check({ run: { server, target }, cause, thresholds }) {
+    check({ run: { server, target }, cause }) {
       const [value, quota] = [server.dbSizeBytes ?? 0, target.settings?.quotaBackendBytes ?? 0];
-      if (cause?.cause === 'quota' || !isNearQuota(value, quota, thresholds)) return undefined;
+      if (cause?.cause === 'quota' || !isNearQuota(value, quota)) return undefined;
       const text = `${formatBytes(value)} of ${formatBytes(quota)}, ${formatShare(value / quota)}`;
       return { because: [{ text, metric: 'server.dbSizeBytes', value, unit: 'bytes' }] };
     },
@@ -38,11 +38,12 @@ export const CLUSTER_RULES: readonly FindingRule[] = [
     severity: 'warning',
     title: 'Most of the database file is unused',
     text: 'Unused pages count towards the quota until the member is defragmented.',
-    check({ run, thresholds }, share) {
+    check({ run }, share) {
       // Members that were started for the run have only freed what etcdmark wrote.
       if (run.target.kind !== 'endpoints' && run.events?.some(({ kind }) => kind === 'compaction')) return undefined;
+      const { fragmentedAbove } = DEFAULT_THRESHOLDS;
       const { dbSizeBytes, dbInUseBytes: value } = run.server;
-      if (dbSizeBytes === null || value === null || dbSizeBytes < thresholds.fragmentedAbove.value) return undefined;
+      if (dbSizeBytes === null || value === null || dbSizeBytes < fragmentedAbove.value) return undefined;
       const text = `${formatBytes(value)} in use of ${formatBytes(dbSizeBytes)}`;
       return (
         value < dbSizeBytes * share && { because: [{ text, metric: 'server.dbInUseBytes', value, unit: 'bytes' }] }

@@ -9,6 +9,7 @@ import { isRemark } from '../disk/warnings.ts';
 import { bandOf } from '../disk/percentile.ts';
 import { DURABILITY, unsafeVolume } from '../disk/volume.ts';
 import type { Explained, FindingRule, Found } from './finding-rule.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
 export const DISK_RULES: readonly FindingRule[] = [
   {
@@ -73,8 +74,8 @@ export const DISK_RULES: readonly FindingRule[] = [
     limit: 'backendCommitP99',
     severity: 'warning',
     title: 'Backend commits are slow',
-    check({ run, thresholds, cause }) {
-      const checks = memberChecks(run, thresholds);
+    check({ run, cause }) {
+      const checks = memberChecks(run);
       const commits = checks.find(({ id }) => id === 'backend-commit');
       // Another cause of a miss slows them down too.
       const isConsequence = cause !== undefined && (commits !== checks[0] || commits?.verdict !== 'fail');
@@ -86,10 +87,10 @@ export const DISK_RULES: readonly FindingRule[] = [
 
 /** The members can show a fault that the probe missed. Their other checks count only if there is no probe, and no model. */
 function worstCheck(context: Explained): Found | undefined {
-  const { run, thresholds, cause } = context;
+  const { run, cause } = context;
   const hasProbe = (run.disk ?? run.target.diskModel) !== undefined;
   const probed = run.disk && { ...checksOf(run.disk)[0], verdict: run.disk.verdict, next: nextStepOf(run.disk) };
-  const members = memberChecks(run, thresholds).filter(({ verdict }) => verdict === 'fail' || !hasProbe);
+  const members = memberChecks(run).filter(({ verdict }) => verdict === 'fail' || !hasProbe);
   const [check] = worstFirst([...(probed ? [probed] : []), ...members]);
   const disk = diskFigure(context);
   // If a member was held up, its syncs say nothing about its disk.
@@ -112,7 +113,8 @@ function worstCheck(context: Explained): Found | undefined {
 }
 
 /** Syncs that became slower for good although the load did not grow, as on a volume without burst credits. */
-function slowerDisk({ run, thresholds }: Case): Found | undefined {
+function slowerDisk({ run }: Case): Found | undefined {
+  const { slowerForS, slowerSyncs, sameLoad } = DEFAULT_THRESHOLDS;
   const members = [...new Set((run.samples ?? []).map(({ member }) => member))];
   const slowed = members.flatMap((member) => {
     const known = (run.samples ?? []).filter(
@@ -120,15 +122,15 @@ function slowerDisk({ run, thresholds }: Case): Found | undefined {
     );
     const valuesOf = (name: string, from: number, to?: number): number[] =>
       known.slice(from, to).map(({ metrics }) => metrics[name] ?? 0);
-    const last = changePoints(valuesOf('walFsyncMeanMs', 0), { minimumSegment: thresholds.slowerForS.value }).at(-1);
-    if (last === undefined || last.after < last.before * thresholds.slowerSyncs.value) return [];
+    const last = changePoints(valuesOf('walFsyncMeanMs', 0), { minimumSegment: slowerForS.value }).at(-1);
+    if (last === undefined || last.after < last.before * slowerSyncs.value) return [];
     const [load, loadBefore] = [valuesOf('appliesPerS', last.index), valuesOf('appliesPerS', 0, last.index)];
-    if (median(load) > median(loadBefore) * thresholds.sameLoad.value) return [];
+    if (median(load) > median(loadBefore) * sameLoad.value) return [];
     const p99Ms = median(valuesOf('walFsyncP99Ms', last.index));
     const text = `After ${formatSeconds(known[last.index]!.t)}, the mean WAL fsync of ${member} rose from ${formatMs(last.before)} to ${formatMs(last.after)}`;
     return [{ p99Ms, evidence: { text, metric: 'samples.walFsyncMeanMs', value: last.after, unit: 'ms' } }];
   });
-  const band = bandOf(Math.max(0, ...slowed.map(({ p99Ms }) => p99Ms)), thresholds);
+  const band = bandOf(Math.max(0, ...slowed.map(({ p99Ms }) => p99Ms)));
   if (band === 'healthy') return undefined;
   return { severity: band === 'degraded' ? 'warning' : 'critical', because: slowed.map(({ evidence }) => evidence) };
 }

@@ -3,6 +3,7 @@ import { type Finding, fullVolumeText, SEVERITIES } from '../../results/run/inde
 import { WARNING_RULES } from '../disk/warnings.ts';
 import { nextStep } from '../next-steps.ts';
 import { applyRules } from '../rule.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { CLUSTER_RULES } from './cluster.ts';
 import { COUNT_RULES } from './counts.ts';
 import { DISK_RULES } from './disk.ts';
@@ -15,7 +16,7 @@ const FINDING_RULES = [...VALIDITY_RULES, ...DISK_RULES, ...LOAD_RULES, ...CLUST
 export function findings(context: Explained): Finding[] {
   const rules = fullVolumeText(context.run) === undefined ? FINDING_RULES : VALIDITY_RULES;
   const all = rules.flatMap((rule) =>
-    applyRules([rule], context, context.thresholds).map((found): Finding => {
+    applyRules([rule], context, DEFAULT_THRESHOLDS).map((found): Finding => {
       const step = rule.step && nextStep(rule.step, context.run);
       const { id, severity, title, text, next = step, because, source } = { ...rule, ...found };
       const settle = text !== undefined && next !== undefined && { settle: next };

@@ -5,6 +5,7 @@ import { median } from '../../results/stats/index.ts';
 import { otherPrograms } from '../cpu-waits.ts';
 import type { Case } from '../evidence.ts';
 import { type Explained, type FindingRule, type Found, MEASUREMENT_RULES } from './finding-rule.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
 /** What makes the figures of a run meaningless. */
 export const VALIDITY_RULES: readonly FindingRule[] = [
@@ -88,7 +89,7 @@ function ofCause({ run, cause }: Explained): Found | false {
 }
 
 /** Load generators on other machines share the load equally, so a difference comes from the machine or its network. */
-function slowGenerators({ run, thresholds }: Case): Found[] {
+function slowGenerators({ run }: Case, limitMs: number): Found[] {
   const each = run.generator.each ?? [];
   const figures = [
     { what: 'sent requests late (p99)', of: (one: (typeof each)[number]) => one.scheduleLagMs.p99 ?? 0 },
@@ -99,7 +100,7 @@ function slowGenerators({ run, thresholds }: Case): Found[] {
     if (others.length === 0) return [];
     const because = figures.flatMap(({ what, of }): Evidence[] => {
       const [own, usual] = [of(one), median(others.map(of))];
-      const isSlow = own > usual * thresholds.slowGenerator.value && own > usual + thresholds.slowGeneratorMs.value;
+      const isSlow = own > usual * DEFAULT_THRESHOLDS.slowGenerator.value && own > usual + limitMs;
       return isSlow
         ? [{ text: `It ${what}: ${formatMs(own)}; the others: ${formatMs(usual)}`, value: own, unit: 'ms' }]
         : [];

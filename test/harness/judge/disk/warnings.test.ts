@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { probeWarnings, type Observations } from '../../../../src/harness/judge/disk/warnings.ts';
-import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/index.ts';
 import { exactly, timed } from '../loaded.ts';
 import { counters, facts, judged, observed } from './observations.ts';
 
@@ -62,14 +61,8 @@ describe('the warnings of a probe', () => {
     expect(ofSlowDisk(observed('sata-ssd', { cpuWaitShare: 0.3 }))).toBe('inconclusive');
   });
 
-  it('otherwise allow the verdict fail, and use other limits if given', () => {
+  it('otherwise allow the verdict fail', () => {
     expect(ofSlowDisk(observed('tmpfs'))).toBe('fail');
-    expect(
-      probeWarnings(observed('sata-ssd'), {
-        ...DEFAULT_THRESHOLDS,
-        implausibleSync: { value: 2000, unit: 'µs', source: 'test' },
-      })[0]?.code,
-    ).toBe('implausible');
   });
 });
 

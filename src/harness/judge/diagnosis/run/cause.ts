@@ -8,7 +8,7 @@ import { DISK_METRICS } from '../../disk/members.ts';
 import type { Case } from '../../evidence.ts';
 import { ELECTIONS_METRIC, UNSEEN_METRIC } from '../../members.ts';
 import { isNearQuota } from '../../quota.ts';
-import type { Thresholds } from '../../thresholds.ts';
+import { DEFAULT_THRESHOLDS, type Thresholds } from '../../thresholds.ts';
 import { type Case as MemberCase, caseOf, type CauseRule } from '../case.ts';
 import { answersOf } from '../cause.ts';
 import { absentMember } from '../causes/absence.ts';
@@ -33,19 +33,19 @@ import { timelineOf } from './timeline.ts';
 
 /** Undefined if the load met its limits, or if it is only unknown whether it did. */
 export function causeOfRun(context: Case, reasons: readonly Reason[]): RunCause | undefined {
-  const { run, thresholds } = context;
-  const isFull = isNearQuota(run.server.dbSizeBytes ?? 0, run.target.settings?.quotaBackendBytes ?? 0, thresholds);
+  const { run } = context;
+  const isFull = isNearQuota(run.server.dbSizeBytes ?? 0, run.target.settings?.quotaBackendBytes ?? 0);
   const missed = reasons.filter((one) => isMiss(one) || (isFull && one.metric === 'partial'));
   if (missed.length === 0 || fullVolumeText(run) !== undefined) return undefined;
   const spent = timeSpent(run, missed);
   const { slowMs, isSlow, ms } = spent;
   const ofLoad = missed.filter(({ metric }) => !Object.values(DISK_METRICS).includes(metric));
-  const explains = (waitMs = 0): boolean => isSlow && waitMs >= slowMs * thresholds.dominantShare.value;
+  const explains = (waitMs = 0): boolean => isSlow && waitMs >= slowMs * DEFAULT_THRESHOLDS.dominantShare.value;
   const ofRun = { ...spent, run, missed, explains };
   const areListsSlow = Object.entries(run.operations).some(
     ([name, { serviceMs }]) => name.startsWith('list') && explains(serviceMs.p50 ?? 0),
   );
-  const limits = isSlow ? limitsFor(slowMs, areListsSlow, thresholds) : thresholds;
+  const limits = isSlow ? limitsFor(slowMs, areListsSlow, DEFAULT_THRESHOLDS) : DEFAULT_THRESHOLDS;
   const caseIn = (samples = run.samples ?? []): MemberCase => ({
     ...caseOf(timelineOf(run, samples), limits),
     missesLimit: true,

@@ -50,7 +50,7 @@ export function ownFault({ run: { events = [] }, samples, explains, slowMs }: Ru
 export function shortOfCpu({ run, samples, ms, missed, explains }: RunCase): RunCause | undefined {
   if (!explains(ms.cpu) && !missed.some(({ doubt }) => doubt?.startsWith('cpu'))) return undefined;
   const [others] = otherPrograms(run);
-  const evidence = others ?? cpuShortage({ ...run, samples: [...samples] }, DEFAULT_THRESHOLDS);
+  const evidence = others ?? cpuShortage({ ...run, samples: [...samples] });
   const isCrowded = !others && run.target.kind !== 'endpoints' && run.target.members > 1;
   return (
     evidence && {
