@@ -1,4 +1,5 @@
 /** What uses the disk: the kernel's disk counters, and processes that write. */
+import { processesOf } from './running-etcds.ts';
 import { numberAfter, type Tree } from './tree.ts';
 
 export interface DiskCounters {
@@ -33,7 +34,8 @@ export function diskCounters(tree: Tree, names: readonly string[]): DiskCounters
   };
 }
 
-export function countersBetween(before: DiskCounters, after: DiskCounters): DiskCounters {
+export function countersBetween(before?: DiskCounters, after?: DiskCounters): DiskCounters | undefined {
+  if (before === undefined || after === undefined) return undefined;
   return {
     reads: after.reads - before.reads,
     readBytes: after.readBytes - before.readBytes,
@@ -55,12 +57,10 @@ type WriteCounts = ReadonlyMap<number, Writer>;
 /** How much each process has written, from /proc/PID/io. Without root only processes of the same user are visible. */
 export function processWrites(tree: Tree): WriteCounts {
   const writers = new Map<number, Writer>();
-  for (const name of tree.names('/proc')) {
-    const pid = Number(name);
-    if (!Number.isInteger(pid)) continue;
-    const writtenBytes = numberAfter('write_bytes', tree.text(`/proc/${name}/io`));
+  for (const pid of processesOf(tree)) {
+    const writtenBytes = numberAfter('write_bytes', tree.text(`/proc/${pid}/io`));
     if (writtenBytes === undefined) continue;
-    const command = tree.text(`/proc/${name}/comm`)?.trim() ?? '';
+    const command = tree.text(`/proc/${pid}/comm`)?.trim() ?? '';
     writers.set(pid, { command, pid, writtenBytes });
   }
   return writers;

@@ -22,27 +22,22 @@ export function hostFacts(tree: Tree = hostTree()): Omit<Environment, 'etcdmark'
     memoryBytes: totalmem(),
     ...(osName === undefined ? {} : { os: osName }),
     arch: arch(),
-    virtualization: virtualization(tree),
+    ...machineOf(tree),
     hostName: hostname(),
-    ...instanceType(tree),
     ...cgroupLimits(tree, totalmem()),
   };
 }
 
-/** The vendor and product of the virtual machine; null on bare metal. */
-function virtualization(tree: Tree): string | null {
-  if (!/^flags\s*:.*\bhypervisor\b/m.test(tree.text('/proc/cpuinfo') ?? '')) return null;
-  const product = tree.text('/sys/class/dmi/id/product_name')?.trim();
-  const vendor = tree.text('/sys/class/dmi/id/sys_vendor')?.trim();
-  return [vendor, product].filter((part) => part).join(' ') || 'hypervisor';
-}
-
 /**
- * The cloud's name for the size of this machine. Amazon and Scaleway write it into the firmware's tables; other clouds tell it only
- * over the network.
+ * The vendor and product of the virtual machine, or null on bare metal, and the cloud's name for its size. Amazon and Scaleway write that
+ * into the firmware's tables; other clouds tell it only over the network.
  */
-function instanceType(tree: Tree): Pick<Environment, 'instanceType'> {
+function machineOf(tree: Tree): Pick<Environment, 'virtualization' | 'instanceType'> {
   const vendor = tree.text('/sys/class/dmi/id/sys_vendor')?.trim() ?? '';
   const product = tree.text('/sys/class/dmi/id/product_name')?.trim() ?? '';
-  return product !== '' && /^(Amazon EC2|Scaleway)$/.test(vendor) ? { instanceType: product } : {};
+  const isVirtual = /^flags\s*:.*\bhypervisor\b/m.test(tree.text('/proc/cpuinfo') ?? '');
+  return {
+    virtualization: isVirtual ? `${vendor} ${product}`.trim() || 'hypervisor' : null,
+    ...(product !== '' && /^(Amazon EC2|Scaleway)$/.test(vendor) && { instanceType: product }),
+  };
 }

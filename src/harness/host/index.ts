@@ -12,7 +12,7 @@ export {
   type DiskCounters,
   type Writer,
 } from './activity.ts';
-export { findLiveEtcd, findLiveEtcds, type LiveEtcd } from './live-etcd.ts';
+export { findLiveEtcds, type LiveEtcd } from './live-etcd.ts';
 export { stolenSeconds } from './processes.ts';
 export { hostTree, type RecordedTree, type Tree } from './tree.ts';
 export { recordFacts, volumeFacts, type VolumeFacts } from './volume.ts';

@@ -35,11 +35,6 @@ interface Storage {
   readonly isKnown: boolean;
 }
 
-/** The one that matters most. */
-export function findLiveEtcd(tree: Tree, path: string, deviceOf = deviceOnHost): LiveEtcd | undefined {
-  return findLiveEtcds(tree, path, deviceOf)[0];
-}
-
 /** `path` has its links resolved. An etcd whose disk cannot be seen counts, after those that are certainly here. */
 export function findLiveEtcds(tree: Tree, path: string, deviceOf = deviceOnHost): LiveEtcd[] {
   const here = storageOfPath(tree, path, deviceOf);

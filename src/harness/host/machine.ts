@@ -1,6 +1,6 @@
 /** What the kernel of this machine reports about its disks, its load and the members that run here. */
 import type { Clock } from '../../common/base/clock.ts';
-import { definedOf } from '../../common/base/defined.ts';
+import { definedOf, mapDefined } from '../../common/base/defined.ts';
 import { countersBetween, diskCounters, otherWriters, processWrites, type Tree } from './index.ts';
 import { isStopped, processCounters, processGrowth } from './processes.ts';
 import type { MachineSample, MemberSample } from '../judge/diagnosis/timeline.ts';
@@ -53,16 +53,15 @@ export function watchMachine({ tree, clock, members, second }: MachineOptions): 
     const after = read();
     const seconds = after.t - before.t;
     const disks = names.flatMap((name) => {
-      const [then, now] = [before.disks.get(name), after.disks.get(name)];
-      if (then === undefined || now === undefined) return [];
-      const { readBytes, writtenBytes, busyMs } = countersBetween(then, now);
+      const use = countersBetween(before.disks.get(name), after.disks.get(name));
+      if (use === undefined) return [];
+      const { readBytes, writtenBytes, busyMs } = use;
       return [{ name, readBytes, writtenBytes, busyMs }];
     });
-    const share = (resource: keyof typeof after.pressure): number | undefined => {
-      const [then, now] = [before.pressure[resource], after.pressure[resource]];
-      return then === undefined || now === undefined ? undefined : shareOfTime((now - then) / 1e6, seconds);
-    };
-    const pressures = definedOf({ cpu: share('cpu'), io: share('io'), memory: share('memory') });
+    const pressures = mapDefined(after.pressure, (now, resource) => {
+      const then = before.pressure[resource];
+      return then === undefined ? undefined : shareOfTime((now - then) / 1e6, seconds);
+    });
     const elsewhereBytes = after.elsewhere - before.elsewhere;
     const found = definedOf({ writers: writers() });
     samples.push({ t: after.t, seconds, lagMs, disks, elsewhereBytes, pressure: pressures, ...found });

@@ -44,37 +44,27 @@ export interface RecordedTree {
   readonly links: Readonly<Record<string, string>>;
 }
 
-/** A tree that records everything that is read from it. `keep` can shorten or omit files. */
-export function recordingTree(
-  tree: Tree,
-  keep: (path: string, text: string) => string | undefined,
-): { readonly tree: Tree; readonly files: Record<string, string>; readonly links: Record<string, string> } {
+/** A tree that records everything that is read from it. */
+export function recordingTree(tree: Tree): { readonly tree: Tree } & Pick<RecordedTree, 'files' | 'links'> {
   const files: Record<string, string> = {};
   const links: Record<string, string> = {};
-  return {
-    files,
-    links,
-    tree: {
-      text(path) {
-        const text = tree.text(path);
-        const kept = text === undefined ? undefined : keep(path, text);
-        if (kept !== undefined) files[path] = kept;
-        return text;
-      },
-      link(path) {
-        const target = tree.link(path);
-        if (target !== undefined) links[path] = target;
-        return target;
-      },
-      names(path) {
-        const names = tree.names(path);
-        // A directory of links, such as `slaves` of a mapped device, is recorded as its links.
-        for (const name of names) {
-          const target = tree.link(`${path}/${name}`);
-          if (target !== undefined) links[`${path}/${name}`] = target;
-        }
-        return names;
-      },
+  const recording: Tree = {
+    text(path) {
+      const text = tree.text(path);
+      if (text !== undefined) files[path] = text;
+      return text;
+    },
+    link(path) {
+      const target = tree.link(path);
+      if (target !== undefined) links[path] = target;
+      return target;
+    },
+    names(path) {
+      const names = tree.names(path);
+      // A directory of links, such as `slaves` of a mapped device, is recorded as its links.
+      for (const name of names) recording.link(`${path}/${name}`);
+      return names;
     },
   };
+  return { tree: recording, files, links };
 }

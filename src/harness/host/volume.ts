@@ -1,4 +1,5 @@
 /** What Linux reports about the volume under a path, and about host settings that affect etcd. */
+import { mapDefined } from '../../common/base/defined.ts';
 import {
   type BlockDevice,
   describeLayer,
@@ -101,17 +102,18 @@ function hostIdentity(tree: Tree): string {
  * they are private.
  */
 export function recordFacts(tree: Tree, path: string): RecordedTree {
-  const recording = recordingTree(tree, (file, text) => {
+  const recording = recordingTree(tree);
+  volumeFacts(recording.tree, path);
+  const files = mapDefined(recording.files, (text, file) => {
     if (file === '/proc/self/mountinfo') return ownMounts(text, path);
     if (file === '/proc/self/cgroup') return ioControllers(text);
     return text;
   });
-  volumeFacts(recording.tree, path);
   return {
     origin: 'recorded',
     machine: hostIdentity(tree).replaceAll('\n', ' ') || 'unnamed',
     path,
-    files: recording.files,
+    files,
     links: recording.links,
   };
 }

@@ -1,6 +1,6 @@
 /** Says why a probe failed. */
 import { DiskError } from '../../common/base/disk.ts';
-import { errorMessage, OperationError } from '../../common/base/errors.ts';
+import { asError, errorMessage, OperationError } from '../../common/base/errors.ts';
 import { formatBytes } from '../results/run/index.ts';
 
 interface FailedProbe {
@@ -15,9 +15,7 @@ interface FailedProbe {
 /** The error to throw for `error`: one line with the path, the cause and what to do. */
 export function explainFailure(error: unknown, { path, neededBytes, directoryExists, left }: FailedProbe): Error {
   // Other errors are bugs of this program and keep their stack.
-  if (directoryExists && !(error instanceof OperationError)) {
-    return error instanceof Error ? error : new Error(String(error));
-  }
+  if (directoryExists && !(error instanceof OperationError)) return asError(error);
   const rest = left === undefined ? '' : `; could not remove ${left}, the next probe of this path will`;
   const text = directoryExists
     ? causeText(error, formatBytes(neededBytes))

@@ -56,14 +56,10 @@ export interface MemberHealth {
 }
 
 /** Asks the etcd at the first address that answers. Throws OperationError if none does. */
-export async function memberHealth(
-  tree: Tree,
-  live: LiveEtcd,
-  read: ReadMetrics = readOverHttp,
-): Promise<MemberHealth> {
+export async function memberHealth(tree: Tree, live: LiveEtcd): Promise<MemberHealth> {
   const healthOf = ({ values: { hasLeader, leaderChanges = 0 } }: Reading): MemberHealth | undefined =>
     hasLeader === undefined ? undefined : { hasLeader: hasLeader === 1, leaderChanges };
-  const reading = await firstReading(metricsAddresses(tree, live), read, 'is not that of an etcd', healthOf);
+  const reading = await firstReading(metricsAddresses(tree, live), readOverHttp, 'is not that of an etcd', healthOf);
   if ('unreadable' in reading) throw new OperationError(reading.unreadable);
   return reading.found;
 }

@@ -1,35 +1,29 @@
-/** Puts the measurement and the facts about the volume together, without a verdict. */
+/** Puts the measurement and the facts about the volume together, and has them judged. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { Preallocation } from '../../common/base/disk.ts';
-import { judgeP99, type MeasuredProbe, type Window } from '../judge/index.ts';
+import type { Observations } from '../judge/disk/warnings.ts';
+import { judgeP99, judgeProbe, type MeasuredProbe, type Window } from '../judge/index.ts';
 import { clusterField, isMeasured, type Latency, PROBE_SCHEMA_VERSION, type Probe } from '../results/run/index.ts';
 import type { DiskCounters, VolumeFacts, Writer } from '../host/index.ts';
 import type { RecipeResult } from './recipes/recipe.ts';
 import type { ProbeSetup } from './setup.ts';
 
-export interface Outcome {
+export interface Outcome extends Pick<Observations, 'cpuWaitShare' | 'stolenShare' | 'excessShare' | 'unfinishedStep'> {
   readonly result: RecipeResult;
-  readonly cpuWaitShare: number;
-  readonly stolenShare: number;
-  readonly excessShare: number;
   readonly longestSync?: Probe['longestSync'];
-  readonly unfinishedStep?: string;
 }
 
-interface DocumentParts extends ProbeSetup, Outcome {
+interface DocumentParts extends ProbeSetup, Outcome, Pick<Observations, 'clockStepUs' | 'countsFlushes' | 'before'> {
   readonly startedAt: string;
   readonly freeBytes: number;
   /** What etcd can have of the volume. */
   readonly roomBytes: number;
-  readonly clockStepUs: number;
   readonly during: DiskCounters | undefined;
-  readonly countsFlushes: boolean;
-  readonly before: { readonly busyShare: number; readonly writesPerS: number } | undefined;
   readonly writers: readonly Writer[];
   readonly preparation: Preallocation | undefined;
 }
 
-export function probeDocument(parts: DocumentParts): MeasuredProbe {
+export function probeDocument(parts: DocumentParts): Probe {
   const { result, budget, facts, liveEtcd } = parts;
   const { main } = result;
   const { method, ...rest } = result.probe;
@@ -87,14 +81,14 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
     platform: process.platform,
     live: liveEtcd,
   };
-  return {
+  return judgeProbe({
     document,
     observations,
     windows,
     duration: { givenS, flag },
     hasOwnBudget: parts.recipe.budget !== undefined,
     isLikeFio: parts.recipe.fioFlags !== undefined,
-  };
+  });
 }
 
 /** Only a load has writes that wait. Without a WAL, the commits themselves are the judged syncs. */

@@ -2,21 +2,19 @@
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
-import { definedOf } from '../../common/base/defined.ts';
 import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { countersBetween, diskCounters, hostTree, otherWriters, processWrites, stolenSeconds } from '../host/index.ts';
-import type { DiskCounters, Tree } from '../host/index.ts';
-import { commitLimitMs, excessMs, judgeProbe, limitsOf, type MeasuredProbe } from '../judge/index.ts';
-import { attempt } from '../host/tree.ts';
+import { commitLimitMs, excessMs } from '../judge/index.ts';
+import { attempt, type Tree } from '../host/tree.ts';
 import { shareOfTime, sum } from '../results/stats/index.ts';
 import type { Probe } from '../results/run/index.ts';
 import { explainFailure } from './failure.ts';
 import { measure, type Second, type Measurement } from './load/measurement.ts';
 import { workerRunner, type WorkerRunner } from './load/worker-runner.ts';
 import { probeDocument, type Outcome } from './probe-document.ts';
-import type { RecipeContext } from './recipes/recipe.ts';
+import { measureOptions, type RecipeContext } from './recipes/recipe.ts';
 import { makeScratch, probedDirectory, type Scratch } from './scratch.ts';
 import {
   type ProbeEnvironment,
@@ -65,10 +63,6 @@ export async function runProbes(
  * aborts after the first samples, the Probe is marked as partial.
  */
 export async function runProbe(given: ProbeOptions, environment: ProbeEnvironment): Promise<Probe> {
-  return judgeProbe(await measureProbe(given, environment));
-}
-
-async function measureProbe(given: ProbeOptions, environment: ProbeEnvironment): Promise<MeasuredProbe> {
   const { clock, tree = hostTree(), disk = nodeDisk(), watchBeforeMs = 1000 } = environment;
   const setup = await setUpProbe(given, environment, tree);
   const { path, recipe, facts } = setup;
@@ -81,13 +75,13 @@ async function measureProbe(given: ProbeOptions, environment: ProbeEnvironment):
     const countersBefore = diskCounters(tree, names);
     const writesBefore = processWrites(tree);
     const runner = environment.runner ?? workerRunner(disk);
-    const documentOf = (outcome: Outcome): MeasuredProbe =>
+    const probeOf = (outcome: Outcome): Probe =>
       probeDocument({
         ...setup,
         ...outcome,
         startedAt,
         before,
-        during: between(countersBefore, diskCounters(tree, names)),
+        during: countersBetween(countersBefore, diskCounters(tree, names)),
         countsFlushes: Boolean(countersBefore?.flushes),
         writers: otherWriters(writesBefore, processWrites(tree), process.pid),
         preparation: runner.preparation(),
@@ -97,8 +91,8 @@ async function measureProbe(given: ProbeOptions, environment: ProbeEnvironment):
         roomBytes: freeBytes + usedBytes(join(path, 'member')),
       });
     const { onPartial } = environment;
-    const onOutcome = onPartial && ((outcome: Outcome): void => onPartial(judgeProbe(documentOf(outcome))));
-    return documentOf(await runRecipe(setup, scratch, runner, environment, onOutcome));
+    const onOutcome = onPartial && ((outcome: Outcome): void => onPartial(probeOf(outcome)));
+    return probeOf(await runRecipe(setup, scratch, runner, environment, onOutcome));
   } catch (error) {
     // While somebody removes the directory, it can be empty for a moment before it is gone.
     const directoryExists = existsSync(scratch.directory) && errorCode(error) !== 'ENOENT';
@@ -123,25 +117,20 @@ function unfinished(main: Measurement, phase: string): Outcome {
 
 /** Runs the steps of the recipe, and reports their progress. */
 async function runRecipe(
-  { path, recipe, options, mayGoOn, budget, confidence, liveEtcd, notices }: ProbeSetup,
+  { path, recipe, options, mayGoOn, budget, limits, notices }: ProbeSetup,
   scratch: Scratch,
   runner: WorkerRunner,
   { clock, random, signal, onProgress, tree = hostTree() }: ProbeEnvironment,
   onOutcome: ((soFar: Outcome) => void) | undefined,
 ): Promise<Outcome> {
   const report = (progress: Omit<ProbeProgress, 'path'>): void => onProgress?.({ path: options.path, ...progress });
-  const limits = limitsOf({
-    budgetMs: budget.p99Ms,
-    confidence,
-    liveEtcd,
-    ...(options.isStrict && { isStrict: true }),
-  });
   let leftS = options.durationS;
   const measured = { cpuWaitMs: 0, stolenMs: 0, durationS: 0 };
   let longestSync: Probe['longestSync'];
   let isProlonged = false;
   const measureContext = { runner, clock, signal, onSecond: () => {} };
-  const measureStep: RecipeContext['measure'] = async (name, measureOptions, step) => {
+  const measureStep: RecipeContext['measure'] = async (name, spec, { step, ...own } = {}) => {
+    const measuring = measureOptions(context, spec, own);
     const phase = step === undefined ? name : `step ${step.number} of ${step.count}, ${name}`;
     const onSecond = ({ t, p99 }: Second): void => {
       report({ phase, elapsedS: t + 1, leftS: Math.max(0, leftS - t - 1), p99Ms: p99 });
@@ -151,21 +140,14 @@ async function runRecipe(
     const stolenBeforeS = stolenSeconds(tree);
     const onPartial = onOutcome && ((soFar: Measurement): void => onOutcome(unfinished(soFar, phase)));
     const goesOn = (soFar: Measurement): boolean => {
-      if (!measureOptions.goesOn?.(soFar)) return false;
-      leftS += measureOptions.maxDurationS;
-      const notice = isProlonged
-        ? undefined
-        : `${path} is near a limit, so the probe goes on, for five minutes at most.`;
-      report({
-        phase,
-        elapsedS: soFar.durationS,
-        leftS: measureOptions.maxDurationS,
-        p99Ms: undefined,
-        ...definedOf({ notice }),
-      });
+      if (!measuring.goesOn?.(soFar)) return false;
+      leftS += measuring.maxDurationS;
+      const notice = `${path} is near a limit, so the probe goes on, for five minutes at most.`;
+      const progress = { phase, elapsedS: soFar.durationS, leftS: measuring.maxDurationS, p99Ms: undefined };
+      report(isProlonged ? progress : { ...progress, notice });
       return (isProlonged = true);
     };
-    const prolonged = { ...measureOptions, goesOn: measureOptions.goesOn && goesOn };
+    const prolonged = { ...measuring, goesOn: measuring.goesOn && goesOn };
     const measurement = await measure(prolonged, { ...measureContext, onSecond, onPartial });
     measured.cpuWaitMs += (runner.cpuWaitMs() ?? 0) - waitedBeforeMs;
     measured.stolenMs += (stolenSeconds(tree) - stolenBeforeS) * 1000;
@@ -173,12 +155,12 @@ async function runRecipe(
     for (const { durationMs } of measurement.stalls.longest) {
       if (durationMs > (longestSync?.durationMs ?? 0)) longestSync = { durationMs, step: name };
     }
-    if (step !== undefined) leftS -= measureOptions.maxDurationS;
+    if (step !== undefined) leftS -= measuring.maxDurationS;
     else leftS = Math.max(0, leftS - measurement.durationS);
     return measurement;
   };
   for (const notice of notices) report({ phase: recipe.name, elapsedS: 0, leftS, p99Ms: undefined, notice });
-  const result = await recipe.run({
+  const context: RecipeContext = {
     options,
     budget,
     limits,
@@ -188,7 +170,8 @@ async function runRecipe(
     nextSeed: () => random.uint32(),
     measure: measureStep,
     measureContext,
-  });
+  };
+  const result = await recipe.run(context);
   if (result.main.samples === 0) {
     if (signal?.aborted === true) throw new OperationError('interrupted before the first sync');
     throw new OperationError('the probe ended before the first sync: use a longer --duration');
@@ -221,14 +204,10 @@ async function otherLoad(
   if (first === undefined || watchMs === 0) return undefined;
   const startMs = clock.nowMs();
   await pause(clock, watchMs);
-  const use = between(first, diskCounters(tree, names));
+  const use = countersBetween(first, diskCounters(tree, names));
   const elapsedMs = clock.nowMs() - startMs;
   if (use === undefined || elapsedMs <= 0) return undefined;
   return { busyShare: shareOfTime(use.busyMs / names.length, elapsedMs), writesPerS: (use.writes / elapsedMs) * 1000 };
-}
-
-function between(before: DiskCounters | undefined, after: DiskCounters | undefined): DiskCounters | undefined {
-  return before === undefined || after === undefined ? undefined : countersBetween(before, after);
 }
 
 /** The smallest step of the clock. */

@@ -1,12 +1,13 @@
 /** What a probe will do: its options with their defaults, limited so that a running etcd comes to no harm. */
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
+import { definedOf } from '../../common/base/defined.ts';
 import type { Disk } from '../../common/base/disk.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import type { Random } from '../../common/base/random.ts';
-import { findLiveEtcd, hostTree, volumeFacts, type LiveEtcd, type Tree, type VolumeFacts } from '../host/index.ts';
-import { USUAL_CONFIDENCE } from '../judge/index.ts';
+import { findLiveEtcds, hostTree, volumeFacts, type LiveEtcd, type Tree, type VolumeFacts } from '../host/index.ts';
+import { limitsOf, USUAL_CONFIDENCE } from '../judge/index.ts';
 import type { Probe, StatedCluster } from '../results/run/index.ts';
 import { liveEtcdTexts, readLiveEtcd, type ReadMetrics } from './live-etcd.ts';
 import type { WorkerRunner } from './load/worker-runner.ts';
@@ -16,7 +17,6 @@ import { LIVE_RATE_PER_S } from './recipes/member.ts';
 import type { Recipe, RecipeOptions } from './recipes/recipe.ts';
 import { assertOwnMount } from './own-mount.ts';
 import { probedDirectory } from './scratch.ts';
-import { attempt } from '../host/tree.ts';
 
 export interface ProbeOptions extends RecipeOptions {
   /** The directory for etcd's data. If it does not exist yet, its nearest existing parent is probed. */
@@ -85,6 +85,7 @@ const GENTLE_RECIPES = ['member', 'wal'];
 const LIVE_CHECK_S = 15;
 
 export interface ProbeSetup extends Pick<Probe, 'path' | 'confidence' | 'liveEtcd' | 'warnings'> {
+  readonly limits: ReturnType<typeof limitsOf>;
   readonly recipe: Recipe;
   readonly options: ProbeOptions & { readonly durationS: number };
   readonly mayGoOn: boolean;
@@ -103,22 +104,29 @@ export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironm
   const live = liveEtcdAt(path, tree) ?? environment.liveEtcd;
   const paced = protectLiveEtcd(given, recipe, live);
   const { budget = recipe.budget ?? WAL_BUDGETS.etcd, confidence = USUAL_CONFIDENCE } = given;
-  const liveEtcd = live && (await liveEtcdOf(tree, live, paced, { budget, confidence, environment }));
+  const terms = { budgetMs: budget.p99Ms, confidence, ...(given.isStrict && { isStrict: true as const }) };
+  const liveEtcd: Probe['liveEtcd'] = live && {
+    evidence: live.evidence,
+    ...definedOf({ pid: live.pid, pacedToPerS: given.liveEtcdAtRisk ? undefined : paced.ratePerS }),
+    // Its metrics are about the WAL, so only the recipes for the WAL use them.
+    ...(GENTLE_RECIPES.includes(recipe.name) && (await readLiveEtcd(tree, live, terms, environment.readMetrics))),
+  };
+  const limits = limitsOf({ ...terms, liveEtcd });
   const isKnown = liveEtcd?.verdict === 'fail';
   const options = { ...paced, durationS: given.durationS ?? (isKnown ? LIVE_CHECK_S : recipe.durationS) };
   const facts = volumeFacts(tree, path);
   const notices = [
     ...warnings.map(({ text }) => text),
     ...(liveEtcd === undefined ? [] : [sentence(liveEtcdTexts({ liveEtcd }).join('; '))]),
-    ...creditNotices(facts, recipe, options),
+    ...creditNotices(facts, options),
   ];
   const mayGoOn = given.durationS === undefined && !isKnown;
-  return { path, recipe, options, mayGoOn, budget, confidence, liveEtcd, facts, warnings, notices };
+  return { path, recipe, options, mayGoOn, budget, limits, confidence, liveEtcd, facts, warnings, notices };
 }
 
-/** The etcd that runs on the volume under `path`; undefined if there is none. */
+/** Of the etcds that run on the volume under `path`, the one that matters most; undefined if there is none. */
 export function liveEtcdAt(path: string, tree: Tree = hostTree()): LiveEtcd | undefined {
-  return findLiveEtcd(tree, probedDirectory(path), (file) => attempt(() => statSync(file).dev));
+  return findLiveEtcds(tree, probedDirectory(path))[0];
 }
 
 export function recipeOf({ recipe = 'member' }: Pick<ProbeOptions, 'recipe'>): Recipe {
@@ -138,23 +146,6 @@ function protectLiveEtcd(options: ProbeOptions, recipe: Recipe, live: LiveEtcd |
   return { ...options, ratePerS: Math.min(options.ratePerS ?? LIVE_RATE_PER_S, LIVE_RATE_PER_S) };
 }
 
-/** What the running etcd says about the disk. Its metrics are about the WAL, so only the recipes for the WAL use them. */
-async function liveEtcdOf(
-  tree: Tree,
-  live: LiveEtcd,
-  { recipe = 'member', ratePerS, liveEtcdAtRisk, isStrict }: ProbeOptions,
-  { budget, confidence, environment }: { budget: Budget; confidence: number; environment: ProbeEnvironment },
-): Promise<Probe['liveEtcd']> {
-  const { evidence, pid } = live;
-  const limits = { budgetMs: budget.p99Ms, confidence, ...(isStrict && { isStrict }) };
-  return {
-    evidence,
-    ...(pid === undefined ? {} : { pid }),
-    ...(liveEtcdAtRisk === true || ratePerS === undefined ? {} : { pacedToPerS: ratePerS }),
-    ...(GENTLE_RECIPES.includes(recipe) ? await readLiveEtcd(tree, live, limits, environment.readMetrics) : {}),
-  };
-}
-
 function sentence(clause: string): string {
   return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
 }
@@ -169,12 +160,8 @@ const BURST_CLASSES: Readonly<Record<string, { burstWritesPerS: number; credits:
 };
 
 /** How many burst credits of the volume the probe can use; undefined for volumes without credits. */
-function creditNotices(
-  { class: volume }: VolumeFacts,
-  recipe: Recipe,
-  { durationS = recipe.durationS, ratePerS = Infinity }: ProbeOptions,
-): string[] {
-  const burst = BURST_CLASSES[volume.name];
+function creditNotices(facts: VolumeFacts, { durationS, ratePerS = Infinity }: ProbeSetup['options']): string[] {
+  const burst = BURST_CLASSES[facts.class.name];
   if (burst === undefined) return [];
   const writesPerS = Math.min(burst.burstWritesPerS, ratePerS * WRITES_PER_SYNC);
   const credits = Math.round(writesPerS * durationS).toLocaleString('en');

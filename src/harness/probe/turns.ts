@@ -4,7 +4,7 @@
  */
 import type { Disk } from '../../common/base/disk.ts';
 import { median } from '../results/stats/index.ts';
-import type { LoadRunner, LoadSpec, RunningLoad } from './load/load.ts';
+import type { LoadSpec, RunningLoad } from './load/load.ts';
 import { fixedSize } from './load/record-sizes.ts';
 import { workerRunner } from './load/worker-runner.ts';
 import { makeScratch, probedDirectory } from './scratch.ts';
@@ -13,7 +13,6 @@ interface LightOptions {
   readonly path: string;
   readonly disk: Disk;
   readonly ratePerS: number;
-  readonly runner?: LoadRunner;
 }
 
 interface LightSyncs {
@@ -32,7 +31,8 @@ const HEAVY_WRITERS = 4;
 
 /** Syncs at a steady rate until it is stopped. `onSyncs` gets their latencies in ms. */
 export function lightSyncs(options: LightOptions, onSyncs: (syncsMs: readonly number[]) => void): LightSyncs {
-  const { path, disk, ratePerS, runner = workerRunner(disk) } = options;
+  const { path, disk, ratePerS } = options;
+  const runner = workerRunner(disk);
   const neededBytes = (HEAVY_WRITERS + 1) * FILE_BYTES;
   const scratch = makeScratch(probedDirectory(path), neededBytes, disk);
   const specOf = (seed: number): LoadSpec => {
@@ -76,7 +76,7 @@ export interface Turns {
 const LIGHT_PER_S = 10;
 
 export function takeTurns(path: string, disk: Disk): Turns {
-  let syncsMs: number[] = [];
+  const syncsMs: number[] = [];
   const light = lightSyncs({ path, disk, ratePerS: LIGHT_PER_S }, (some) => syncsMs.push(...some));
   let heavy: RunningLoad[] = [];
   const setHeavy = async (isOn: boolean): Promise<void> => {
@@ -87,11 +87,7 @@ export function takeTurns(path: string, disk: Disk): Turns {
     await Promise.all(before.map((load) => load.ended));
   };
   return {
-    take() {
-      const taken = syncsMs;
-      syncsMs = [];
-      return taken.length === 0 ? undefined : median(taken);
-    },
+    take: () => (syncsMs.length === 0 ? undefined : median(syncsMs.splice(0))),
     setHeavy,
     async stop() {
       try {

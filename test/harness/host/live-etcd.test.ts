@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findLiveEtcd, type LiveEtcd } from '../../../src/harness/host/index.ts';
+import { findLiveEtcds, type LiveEtcd } from '../../../src/harness/host/index.ts';
 import { listenerLine } from '../../support/recorded-etcd.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 
@@ -13,7 +13,7 @@ function find(
   files: Entries,
   links: Entries = {},
 ): LiveEtcd | undefined {
-  return findLiveEtcd(recordedTree({ files, links }), path, (one) => devices[one]);
+  return findLiveEtcds(recordedTree({ files, links }), path, (one) => devices[one])[0];
 }
 
 const unreadable = (commandLine: string, program = 'etcd'): Entries => ({

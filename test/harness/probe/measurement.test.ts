@@ -20,7 +20,6 @@ const options: MeasureOptions = {
   minDurationS: 5,
   maxDurationS: 60,
   judged: 'sync',
-  hangAfterS: 60,
 };
 
 function run(runner: LoadRunner, changes: Partial<MeasureOptions> = {}, signal?: AbortSignal) {

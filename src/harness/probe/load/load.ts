@@ -1,6 +1,6 @@
 /** Types of disk loads, and the protocol with the thread that runs them. */
 import type { RecordSizes } from './record-sizes.ts';
-import type { DiskOperation } from '../../../common/base/disk.ts';
+import type { DiskError } from '../../../common/base/disk.ts';
 import type { CompactionSize } from '../../judge/disk/writes.ts';
 import type { WriteChain } from '../../workload/index.ts';
 
@@ -65,7 +65,6 @@ export interface PagesSpec {
   readonly kind: 'pages';
   readonly directory: string;
   readonly fileBytes: number;
-  readonly pageBytes: number;
   readonly pagesPerCommit: number;
 }
 
@@ -74,7 +73,6 @@ export interface NeighbourSpec {
   readonly kind: 'neighbour';
   readonly directory: string;
   readonly neighbour: NeighbourName;
-  readonly fileBytes: number;
 }
 
 export const NEIGHBOURS = ['image-pull', 'log-writer', 'snapshot-read', 'defragmentation'] as const;
@@ -148,13 +146,11 @@ export type LoadMessage =
   | { readonly kind: 'taken'; readonly sequence: number }
   /** `cpuWaitMs` is how long the thread waited for a processor; undefined if the kernel does not report it. */
   | { readonly kind: 'ended'; readonly cpuWaitMs?: number }
-  | { readonly kind: 'failed'; readonly message: string; readonly disk?: DiskFailure };
-
-interface DiskFailure {
-  readonly operation: DiskOperation;
-  readonly path: string;
-  readonly code: string;
-}
+  | {
+      readonly kind: 'failed';
+      readonly message: string;
+      readonly disk?: Pick<DiskError, 'operation' | 'path' | 'code'>;
+    };
 
 /** The name of a file while it is prepared; then `fileName` is its name. */
 export function preparedName(sequence: number): string {

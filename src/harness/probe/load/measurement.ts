@@ -33,8 +33,6 @@ export interface MeasureOptions {
   readonly goesOn?: ((soFar: Measurement) => boolean) | undefined;
   /** Which part of a step the verdict is about. `response` counts from the scheduled time. */
   readonly judged: 'sync' | 'write-and-sync' | 'response';
-  /** Rejects if there is no sample for this long. */
-  readonly hangAfterS: number;
 }
 
 export interface MeasureContext {
@@ -83,6 +81,8 @@ const CLEAR_FACTOR = 2;
 const LOOK_GROWTH = 1.2;
 /** Each second of an hour, so that the end of burst credits is found to the second. */
 const MOST_POINTS = 3_600;
+/** A storage that does not answer for this long counts as hanging. */
+const HANG_AFTER_S = 60;
 
 export async function measure(options: MeasureOptions, context: MeasureContext): Promise<Measurement> {
   const { budgetMs, maxDurationS, minDurationS, judged, beside, limits } = options;
@@ -154,7 +154,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
     : start();
   // A thread can take seconds to start on a busy machine. While the load may go on, only a sample can end it.
   const latestMs = (): number => (options.goesOn && askedAtMs < endMs ? Infinity : startedMs + endMs);
-  const partial = await untilEnded(load, options, context, { heardMs: () => heardMs, latestMs });
+  const partial = await untilEnded(load, context, { heardMs: () => heardMs, latestMs });
   series.finish();
   return measured(partial);
 
@@ -219,16 +219,11 @@ function paired(first: RunningLoad, startSecond: () => RunningLoad): RunningLoad
 /** Resolves when the load has ended: true if the signal aborted it. Throws if the load fails or hangs. */
 async function untilEnded(
   load: ReturnType<LoadRunner['start']>,
-  { hangAfterS }: MeasureOptions,
   { clock, signal }: MeasureContext,
   { heardMs, latestMs }: Readonly<Record<'heardMs' | 'latestMs', () => number>>,
 ): Promise<boolean> {
-  let aborted = signal?.aborted ?? false;
-  const abort = (): void => {
-    aborted = true;
-    load.stop();
-  };
-  if (aborted) abort();
+  const abort = (): void => load.stop();
+  if (signal?.aborted) abort();
   signal?.addEventListener('abort', abort);
   let timer = { cancel: () => {} };
   const hung = new Promise<never>((_, reject) => {
@@ -236,7 +231,7 @@ async function untilEnded(
       const silentS = (clock.nowMs() - heardMs()) / 1000;
       // Usually its samples end the load on time.
       if (clock.nowMs() > latestMs() + 1000) load.stop();
-      if (silentS < hangAfterS) timer = clock.after(1000, check);
+      if (silentS < HANG_AFTER_S) timer = clock.after(1000, check);
       else
         reject(new OperationError(`the volume hangs: no write or fdatasync has finished for ${silentS.toFixed(0)} s`));
     };
@@ -248,7 +243,7 @@ async function untilEnded(
     timer.cancel();
     signal?.removeEventListener('abort', abort);
   }
-  return aborted;
+  return signal?.aborted === true;
 }
 
 export type Second = NonNullable<Probe['series']>[number];

@@ -6,6 +6,7 @@
  */
 import type { DiskFile, OpenMode } from '../../../common/base/disk.ts';
 import type { Random } from '../../../common/base/random.ts';
+import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { type AppendSpec, COMPACTING, type Load, type PagesSpec, type Sample } from './load.ts';
 import { sizeSampler } from './record-sizes.ts';
 import { writeQueue } from './write-queue.ts';
@@ -108,18 +109,18 @@ export function randomWriter(random: Random): (file: DiskFile, bytes: number, of
 /** Writes pages all over a file, because bbolt uses free pages wherever they are, and then syncs once. */
 export function pagesLoad(spec: PagesSpec, { nowMs, random, files }: LoadContext): Load {
   const file = files.take(0);
-  const pages = Math.floor(spec.fileBytes / spec.pageBytes);
-  const page = new Uint32Array(spec.pageBytes / 4);
+  const pages = Math.floor(spec.fileBytes / PAGE_BYTES);
+  const page = new Uint32Array(PAGE_BYTES / 4);
   return {
     step() {
       const startMs = nowMs();
       for (let i = 0; i < spec.pagesPerCommit; i++) {
         for (let word = 0; word < page.length; word++) page[word] = random.uint32();
-        file.write(new Uint8Array(page.buffer), random.below(pages) * spec.pageBytes);
+        file.write(new Uint8Array(page.buffer), random.below(pages) * PAGE_BYTES);
       }
       const writtenMs = nowMs();
       file.datasync();
-      const bytes = spec.pagesPerCommit * spec.pageBytes;
+      const bytes = spec.pagesPerCommit * PAGE_BYTES;
       return { writeMs: writtenMs - startMs, syncMs: nowMs() - writtenMs, switchMs: 0, bytes };
     },
     close: () => file.close(),

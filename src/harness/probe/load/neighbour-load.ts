@@ -1,5 +1,5 @@
 /** The load of another program on a real disk. */
-import type { Disk, DiskFile } from '../../../common/base/disk.ts';
+import type { Disk } from '../../../common/base/disk.ts';
 import { NEIGHBOUR_SHAPES } from '../../../common/disk-models/neighbours.ts';
 import type { LoadContext } from './member-load.ts';
 import type { Load, LoadSpec, NeighbourName, NeighbourSpec, Sample } from './load.ts';
@@ -7,8 +7,7 @@ import type { Load, LoadSpec, NeighbourName, NeighbourSpec, Sample } from './loa
 export const NEIGHBOUR_FILE_BYTES = 256 << 20;
 
 export function neighbourSpec(neighbour: NeighbourName, directory: string): Omit<LoadSpec, 'seed'> {
-  const shape = { kind: 'neighbour', neighbour, directory, fileBytes: NEIGHBOUR_FILE_BYTES } as const;
-  return { shape, ratePerS: NEIGHBOUR_SHAPES[neighbour].stepsPerS };
+  return { shape: { kind: 'neighbour', neighbour, directory }, ratePerS: NEIGHBOUR_SHAPES[neighbour].stepsPerS };
 }
 
 export function neighbourFile(directory: string, neighbour: NeighbourName): string {
@@ -16,20 +15,17 @@ export function neighbourFile(directory: string, neighbour: NeighbourName): stri
 }
 
 export function neighbourLoad(
-  { neighbour, fileBytes, directory }: NeighbourSpec,
+  { neighbour, directory }: NeighbourSpec,
   { nowMs, random, disk }: Omit<LoadContext, 'files'> & { readonly disk: Disk },
 ): Load {
   const { stepBytes, syncEvery } = NEIGHBOUR_SHAPES[neighbour];
   const bytes = new Uint8Array(Uint32Array.from({ length: stepBytes / 4 }, () => random.uint32()).buffer);
-  const file: DiskFile = disk.open(
-    neighbourFile(directory, neighbour),
-    neighbour === 'snapshot-read' ? 'read-write' : 'create',
-  );
+  const file = disk.open(neighbourFile(directory, neighbour), neighbour === 'snapshot-read' ? 'read-write' : 'create');
   let offset = 0;
   let steps = 0;
   return {
     step(): Sample {
-      if (offset + stepBytes > fileBytes) offset = 0;
+      if (offset + stepBytes > NEIGHBOUR_FILE_BYTES) offset = 0;
       const startMs = nowMs();
       if (neighbour === 'snapshot-read') file.read(bytes, offset);
       else file.write(bytes, offset);

@@ -34,7 +34,7 @@ export function fixedSize(bytes: number): RecordSizes {
 
 /** Parses `900:60,4000:40` (bytes:weight). Throws UsageError. */
 export function parseRecordSizes(text: string): RecordSizes {
-  const sizes = text.split(',').map((part) => {
+  return text.split(',').map((part) => {
     const [size = '', share = '1'] = part.split(/:(.*)/);
     const bytes = Math.round(parseInUnit(size, SIZE_BYTES, 'B', '--record-sizes') ?? 0);
     const weight = parseInUnit(share, SHARE, '%', '--record-sizes') ?? 0;
@@ -45,7 +45,6 @@ export function parseRecordSizes(text: string): RecordSizes {
     }
     return { bytes, weight };
   });
-  return sizes;
 }
 
 /** Draws sizes at random. If there are several, each varies by up to a quarter, as real objects do. */
@@ -55,14 +54,7 @@ export function sizeSampler(sizes: RecordSizes, random: Random): () => number {
   const total = sizes.reduce((sum, size) => sum + size.weight, 0);
   return () => {
     let rest = random.float() * total;
-    let bytes = sizes.at(-1)?.bytes ?? 1;
-    for (const size of sizes) {
-      rest -= size.weight;
-      if (rest < 0) {
-        bytes = size.bytes;
-        break;
-      }
-    }
+    const { bytes } = sizes.find(({ weight }) => (rest -= weight) < 0) ?? sizes.at(-1)!;
     return Math.max(1, Math.round(bytes * (0.75 + 0.5 * random.float())));
   };
 }

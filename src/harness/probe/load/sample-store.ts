@@ -4,31 +4,25 @@
  */
 interface SampleStore {
   add(value: number, atMs: number): void;
-  readonly values: readonly number[];
-  readonly atMs: readonly number[];
+  values: number[];
+  atMs: number[];
 }
 
 export function sampleStore(capacity = 1 << 20): SampleStore {
-  let values: number[] = [];
-  let times: number[] = [];
   let stride = 1;
   let seen = 0;
   return {
+    values: [],
+    atMs: [],
     add(value, atMs) {
       if (seen++ % stride !== 0) return;
-      if (values.length === capacity) {
-        values = values.filter((_, i) => i % 2 === 0);
-        times = times.filter((_, i) => i % 2 === 0);
+      if (this.values.length === capacity) {
+        this.values = this.values.filter((_, i) => i % 2 === 0);
+        this.atMs = this.atMs.filter((_, i) => i % 2 === 0);
         stride *= 2;
       }
-      values.push(value);
-      times.push(atMs);
-    },
-    get values() {
-      return values;
-    },
-    get atMs() {
-      return times;
+      this.values.push(value);
+      this.atMs.push(atMs);
     },
   };
 }

@@ -2,22 +2,23 @@
 import { randomFillSync } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
 import { type Disk, DiskError, type Preallocation } from '../../../common/base/disk.ts';
-import { OperationError } from '../../../common/base/errors.ts';
+import { asError, OperationError } from '../../../common/base/errors.ts';
 import { compiledEntry } from '../../../common/platform/process.ts';
+import { attempt } from '../../host/tree.ts';
 import {
   fileName,
   type LoadMessage,
   type LoadRunner,
   type LoadSpec,
   type LoadWorkerData,
-  type NeighbourName,
+  type NeighbourSpec,
   preparedName,
   READY,
   type RunningLoad,
   type SampleBatch,
   STOP,
 } from './load.ts';
-import { neighbourFile } from './neighbour-load.ts';
+import { NEIGHBOUR_FILE_BYTES, neighbourFile } from './neighbour-load.ts';
 
 export interface WorkerRunner extends LoadRunner {
   /** How the files were allocated; undefined before the first file. */
@@ -67,7 +68,7 @@ function startWorker(
     if (sequence > 0) disk.remove(`${shape.directory}/${sequence === 1 ? preparedName(0) : fileName(sequence - 1)}`);
   };
   const isDatabase = shape.kind === 'commits' || shape.kind === 'database';
-  if (shape.kind === 'neighbour') prepareNeighbour(disk, shape.directory, shape.neighbour, shape.fileBytes);
+  if (shape.kind === 'neighbour') prepareNeighbour(disk, shape);
   else if (!isDatabase) prepare(0, shape.fileBytes);
 
   const workerData: LoadWorkerData = { spec, control };
@@ -88,7 +89,7 @@ function startWorker(
         else if (message.kind === 'failed') failure ??= errorOf(message);
       } catch (error) {
         // The next file could not be prepared, or the receiver of the batch failed: stop the load and keep the error.
-        failure ??= error instanceof Error ? error : new OperationError(String(error));
+        failure ??= asError(error);
         stop();
       }
     });
@@ -107,15 +108,12 @@ function errorOf({ message, disk }: LoadMessage & { kind: 'failed' }): Error {
 }
 
 /** The snapshot reader needs a file with data. */
-function prepareNeighbour(disk: Disk, directory: string, name: NeighbourName, bytes: number): void {
-  if (name !== 'snapshot-read') return;
-  const file = disk.open(neighbourFile(directory, name), 'create');
+function prepareNeighbour(disk: Disk, { directory, neighbour }: NeighbourSpec): void {
+  if (neighbour !== 'snapshot-read') return;
+  const file = disk.open(neighbourFile(directory, neighbour), 'create');
   try {
     const chunk = new Uint8Array(1 << 20);
-    for (let at = 0; at < bytes; at += chunk.length) {
-      randomFillSync(chunk);
-      file.write(chunk.subarray(0, Math.min(chunk.length, bytes - at)), at);
-    }
+    for (let at = 0; at < NEIGHBOUR_FILE_BYTES; at += chunk.length) file.write(randomFillSync(chunk), at);
     file.sync();
   } finally {
     file.close();
@@ -124,9 +122,5 @@ function prepareNeighbour(disk: Disk, directory: string, name: NeighbourName, by
 
 /** Frees the space for the next load. Files that cannot be removed now are removed with the scratch directory. */
 function empty(disk: Disk, directory: string): void {
-  try {
-    for (const name of disk.list(directory)) disk.remove(`${directory}/${name}`);
-  } catch {
-    return;
-  }
+  attempt(() => disk.list(directory).forEach((name) => disk.remove(`${directory}/${name}`)));
 }

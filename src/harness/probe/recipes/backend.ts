@@ -1,8 +1,8 @@
 import { emptyLatency } from '../../results/run/index.ts';
 import type { PagesSpec } from '../load/load.ts';
-import { BACKEND_COMMITS_PER_S } from '../../judge/disk/writes.ts';
+import { BACKEND_COMMITS_PER_S, PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { BACKEND_BUDGET } from './budgets.ts';
-import { loadSpec, measureOptions, type Recipe } from './recipe.ts';
+import { loadSpec, type Recipe } from './recipe.ts';
 
 const MIB = 1 << 20;
 
@@ -10,7 +10,7 @@ export const BACKEND_BYTES = 140 * MIB;
 
 /** A database of 128 MiB with 64 pages per commit, which is 2.5 MB/s of scattered writes. Assumed. */
 export function backendShape(directory: string): PagesSpec {
-  return { kind: 'pages', directory, fileBytes: 128 * MIB, pageBytes: 4096, pagesPerCommit: 64 };
+  return { kind: 'pages', directory, fileBytes: 128 * MIB, pagesPerCommit: 64 };
 }
 
 /** The commits of etcd's database. */
@@ -24,9 +24,8 @@ export const backend: Recipe = {
   run: async (context) => {
     const shape = backendShape(context.nextDirectory());
     const spec = loadSpec(context, shape, BACKEND_COMMITS_PER_S);
-    const defaults = { minDurationS: 5, judged: 'write-and-sync' } as const;
-    const main = await context.measure('backend', measureOptions(context, spec, defaults));
-    const writeBytes = shape.pageBytes * shape.pagesPerCommit;
+    const main = await context.measure('backend', spec, { minDurationS: 5, judged: 'write-and-sync' });
+    const writeBytes = PAGE_BYTES * shape.pagesPerCommit;
     return {
       main,
       syncs: main.samples,

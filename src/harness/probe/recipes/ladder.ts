@@ -7,10 +7,9 @@
  */
 import { isRateHeld, judgedRung } from '../../judge/index.ts';
 import { formatMs, formatRate, isMeasured, type Probe } from '../../results/run/index.ts';
-import type { AppendSpec } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { WAL_BUDGETS } from './budgets.ts';
-import { appendResult, loadSpec, measureOptions, WAL_BYTES, walShape } from './recipe.ts';
+import { appendResult, loadSpec, WAL_BYTES, walShape } from './recipe.ts';
 import type { Recipe, RecipeContext, RecipeTable } from './recipe.ts';
 
 /** etcd's hardware recommendations: at least 50 sequential IOPS. */
@@ -58,26 +57,24 @@ function headline(rungs: readonly Rung[], { ratePerS, verdict, responseMs }: Run
 }
 
 async function climb(context: RecipeContext): ReturnType<Recipe['run']> {
-  const rungs: { rung: Rung; measurement: Measurement; shape: AppendSpec }[] = [];
-  const stepS = context.durationS / STEPS;
-  const fullSpeed = await context.measure(
-    'at full speed',
-    measureOptions(context, loadSpec(context, walShape(context)), { maxDurationS: stepS, minDurationS: stepS }),
-    { number: 1, count: STEPS },
-  );
+  const rungs: { rung: Rung; measurement: Measurement }[] = [];
+  const maxDurationS = context.durationS / STEPS;
+  const unpaced = loadSpec(context, walShape(context));
+  const fullSpeed = await context.measure('at full speed', unpaced, {
+    maxDurationS,
+    step: { number: 1, count: STEPS },
+  });
   const fullRatePerS = fullSpeed.samples === 0 ? 0 : fullSpeed.samples / fullSpeed.durationS;
   const firstRatePerS = Math.max(LOWEST_RATE_PER_S, Math.floor(SHARE_OF_FULL_SPEED * fullRatePerS));
   let good = 0;
   let bad = Infinity;
   let isPartial = fullSpeed.partial;
   for (let ratePerS = firstRatePerS; rungs.length === 0 || (!isPartial && rungs.length < STEPS - 1);) {
-    const shape = walShape(context);
-    const defaults = { maxDurationS: stepS, minDurationS: stepS, judged: 'response' } as const;
-    const options = measureOptions(context, loadSpec(context, shape, ratePerS), defaults);
-    const step = { number: rungs.length + 2, count: STEPS };
-    const measurement = await context.measure(`at ${formatRate(ratePerS)}`, options, step);
+    const spec = loadSpec(context, walShape(context), ratePerS);
+    const own = { maxDurationS, judged: 'response', step: { number: rungs.length + 2, count: STEPS } } as const;
+    const measurement = await context.measure(`at ${formatRate(ratePerS)}`, spec, own);
     const rung = rungOf(measurement, ratePerS, context.budget.p99Ms);
-    rungs.push({ shape, rung, measurement });
+    rungs.push({ rung, measurement });
     isPartial = measurement.partial;
     if (rung.withinBudget && rung.verdict === 'pass') good = ratePerS;
     else bad = ratePerS;
@@ -88,8 +85,8 @@ async function climb(context: RecipeContext): ReturnType<Recipe['run']> {
   }
   const judged = judgedRung(rungs.map(({ rung }) => rung))!;
   const isNoneGood = good === 0 && judged.verdict === 'fail';
-  const { measurement: main, shape } = rungs.find(({ rung }) => rung === judged)!;
-  const result = appendResult({ ...main, partial: isPartial }, shape);
+  const { measurement: main } = rungs.find(({ rung }) => rung === judged)!;
+  const result = appendResult({ ...main, partial: isPartial }, context.options);
   return {
     ...result,
     syncs: rungs.reduce((sum, { measurement }) => sum + measurement.samples, fullSpeed.samples),

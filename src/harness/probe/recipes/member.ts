@@ -10,7 +10,7 @@ import { type CommitsSpec, MOST_GROUP_BYTES, type Schedule } from '../load/load.
 import type { Measurement } from '../load/measurement.ts';
 import { KUBERNETES_RECORD_SIZES, sizeSampler } from '../load/record-sizes.ts';
 import { plannedChains } from './planned-load.ts';
-import { appendResult, loadSpec, measureOptions, WAL_BYTES, walShape } from './recipe.ts';
+import { appendResult, loadSpec, WAL_BYTES, walShape } from './recipe.ts';
 import type { Recipe, RecipeContext } from './recipe.ts';
 import { DATABASE_FILE_BYTES, fillDatabaseFile, measureTraits, TRAITS_BYTES } from './traits.ts';
 
@@ -51,11 +51,7 @@ export const member: Recipe = {
     // A planned burst comes in every minute of a probe, but is too rare to add to the history.
     const { writesPerS } = options.plan ?? load;
     const commits = isGentle ? undefined : await commitsShape(context, databaseBytes, writesPerS);
-    const shape = walShape(context);
-    const wal = { ...shape, schedule: { ...schedule, backend: commits?.backend } };
-    const measuring = measureOptions(context, loadSpec(context, wal, options.ratePerS), {
-      minDurationS: EARLIEST_NO_S,
-    });
+    const wal = { ...walShape(context), schedule: { ...schedule, backend: commits?.backend } };
     const timingsOf = ({ syncMs, besideMs, writeWaitMs }: Measurement): Partial<Probe> => ({
       walFsyncMs: syncMs,
       writeWaitMs,
@@ -63,14 +59,14 @@ export const member: Recipe = {
     });
     const goesOn = (soFar: Measurement): boolean =>
       soFar.durationS + durationS <= WINDOW_S && !isSettled(timingsOf(soFar), limits);
-    const main = await context.measure(name ?? 'wal', {
-      ...measuring,
+    const main = await context.measure(name ?? 'wal', loadSpec(context, wal, ratePerS), {
+      minDurationS: EARLIEST_NO_S,
       ...(commits && { beside: { ...loadSpec(context, commits), shape: commits, isBeside: true } }),
       ...(context.mayGoOn && { goesOn }),
       isUneven: true,
     });
     const traits = commits && durationS >= WHOLE_FROM_S ? await measureTraits(context, commits.directory) : undefined;
-    const { probe } = appendResult(main, shape);
+    const { probe } = appendResult(main, wal);
     return {
       main,
       syncs: main.samples + 2 * main.commits + (traits?.syncs ?? 0),

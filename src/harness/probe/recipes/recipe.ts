@@ -14,9 +14,6 @@ const MIB = 1 << 20;
 /** The free space that a WAL needs: two segments in use, one being removed, and the part of a record beyond a segment. */
 export const WAL_BYTES = 3 * SEGMENT_BYTES + 8 * MIB;
 
-/** A storage that does not answer for this long counts as hanging. */
-const HANG_AFTER_S = 60;
-
 export interface Recipe {
   /** Its name for --recipe. */
   readonly name: string;
@@ -70,13 +67,15 @@ export interface RecipeContext {
   /** A new, empty directory for one load. */
   readonly nextDirectory: () => string;
   readonly nextSeed: () => number;
-  /** Measures one load. `phase` is its name in the progress display, `step` its place among the measurements of the recipe. */
-  readonly measure: (phase: string, options: MeasureOptions, step?: Step) => Promise<Measurement>;
+  /** Measures one load. `phase` is its name in the progress display. */
+  readonly measure: (phase: string, spec: LoadSpec, own?: OwnOptions) => Promise<Measurement>;
   /** For loads that run beside the measured one. */
   readonly measureContext: MeasureContext;
 }
 
-/** For example step 2 of 7. */
+export type OwnOptions = Partial<MeasureOptions> & { readonly step?: Step };
+
+/** The place among the measurements of the recipe, for example step 2 of 7. */
 export interface Step {
   readonly number: number;
   readonly count: number;
@@ -124,27 +123,17 @@ export function loadSpec(context: RecipeContext, shape: LoadShape, ratePerS?: nu
   return { shape, seed: context.nextSeed(), ...(ratePerS === undefined ? {} : { ratePerS }) };
 }
 
-/** The options of one measurement. By default it may take the whole time of the recipe. */
-export function measureOptions(
-  context: RecipeContext,
-  spec: LoadSpec,
-  defaults: { maxDurationS?: number; minDurationS: number; judged?: MeasureOptions['judged'] },
-): MeasureOptions {
-  const { options, budget } = context;
-  const maxDurationS = defaults.maxDurationS ?? context.durationS;
-  return {
-    spec,
-    budgetMs: budget.p99Ms,
-    limits: context.limits,
-    maxDurationS,
-    minDurationS: Math.min(options.minDurationS ?? defaults.minDurationS, maxDurationS),
-    judged: defaults.judged ?? 'sync',
-    hangAfterS: HANG_AFTER_S,
-  };
+/** The options of one measurement. By default it judges the syncs, and takes the whole time of the recipe. */
+export function measureOptions(context: RecipeContext, spec: LoadSpec, own: OwnOptions = {}): MeasureOptions {
+  const { options, budget, limits } = context;
+  const { maxDurationS = context.durationS, judged = 'sync' } = own;
+  const minDurationS = Math.min(options.minDurationS ?? own.minDurationS ?? Infinity, maxDurationS);
+  return { ...own, spec, budgetMs: budget.p99Ms, limits, maxDurationS, minDurationS, judged };
 }
 
-/** The result of a recipe that appends and syncs. */
-export function appendResult(main: Measurement, { recordSizes, fileBytes }: AppendSpec): RecipeResult {
+/** The result of a recipe that appends and syncs, by default to a WAL. */
+export function appendResult(main: Measurement, file: Partial<AppendSpec>): RecipeResult {
+  const { recordSizes = KUBERNETES_RECORD_SIZES, fileBytes = SEGMENT_BYTES } = file;
   return {
     main,
     syncs: main.samples,

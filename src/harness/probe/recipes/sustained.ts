@@ -10,7 +10,7 @@ import { latencyOf } from '../../results/histogram.ts';
 import { formatMs, formatRate, formatSeconds, type Latency, type Probe } from '../../results/run/index.ts';
 import { changePoints, type ChangePoint, sum } from '../../results/stats/index.ts';
 import type { Measurement, Second } from '../load/measurement.ts';
-import { appendResult, loadSpec, measureOptions, WAL_BYTES, walShape, type Recipe } from './recipe.ts';
+import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe } from './recipe.ts';
 
 /** Long enough to use up burst credits for 30 minutes, as AWS instances and Azure disks have them. */
 const DEFAULT_DURATION_S = 2400;
@@ -32,7 +32,7 @@ export const sustained: Recipe = {
     const { options } = context;
     const shape = walShape(context);
     const spec = loadSpec(context, shape, options.ratePerS);
-    const main = await context.measure('sustained', measureOptions(context, spec, { minDurationS: Infinity }));
+    const main = await context.measure('sustained', spec);
     const result = appendResult(main, shape);
     const found = analyse(main.seconds, options.projectedRatePerS);
     const probe = { ...result.probe, sustained: withBurstLatency(found, main) };
@@ -87,10 +87,7 @@ function meanRate(seconds: readonly Second[], untilS: number): number {
   return sum(before, (second) => second.count) / Math.max(1, durationS);
 }
 
-function exhaustionAt(
-  burst: { endedAtS: number; ratePerS: number; baselineRatePerS: number },
-  ratePerS: number | undefined,
-): Sustained['exhaustion'] {
+function exhaustionAt(burst: NonNullable<Sustained['burst']>, ratePerS: number | undefined): Sustained['exhaustion'] {
   if (ratePerS === undefined) return null;
   const creditSyncs = (burst.ratePerS - burst.baselineRatePerS) * burst.endedAtS;
   const usedPerS = ratePerS - burst.baselineRatePerS;

@@ -6,12 +6,12 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { judgedPhase } from '../../judge/index.ts';
 import { latencyOf } from '../../results/histogram.ts';
 import { formatMs, isMeasured, type Probe } from '../../results/run/index.ts';
-import { NEIGHBOURS, type AppendSpec, type LoadSpec, type NeighbourName, type RunningLoad } from '../load/load.ts';
+import { NEIGHBOURS, type LoadSpec, type NeighbourName, type RunningLoad } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { BACKEND_COMMITS_PER_S } from '../../judge/disk/writes.ts';
 import { NEIGHBOUR_FILE_BYTES, neighbourSpec } from '../load/neighbour-load.ts';
 import { BACKEND_BYTES, backendShape } from './backend.ts';
-import { appendResult, loadSpec, measureOptions, WAL_BYTES, walShape } from './recipe.ts';
+import { appendResult, loadSpec, WAL_BYTES, walShape } from './recipe.ts';
 import type { Recipe, RecipeContext, RecipeTable, RecipeView, Step } from './recipe.ts';
 import { sum } from '../../results/stats/index.ts';
 
@@ -33,7 +33,6 @@ export const together: Recipe = {
 interface MeasuredPhase {
   readonly phase: Phase;
   readonly measurement: Measurement;
-  readonly shape: AppendSpec;
 }
 
 async function runPhases(context: RecipeContext): ReturnType<Recipe['run']> {
@@ -48,8 +47,8 @@ async function runPhases(context: RecipeContext): ReturnType<Recipe['run']> {
   }
   const phases = measured.map(({ phase }) => phase);
   const { phase: judged, backendCommitMs } = judgedPhase(phases, context.options.neighbours !== undefined);
-  const { measurement: main, shape } = measured[phases.indexOf(judged)]!;
-  const result = appendResult({ ...main, partial: measured.at(-1)!.measurement.partial }, shape);
+  const { measurement: main } = measured[phases.indexOf(judged)]!;
+  const result = appendResult({ ...main, partial: measured.at(-1)!.measurement.partial }, context.options);
   return {
     ...result,
     syncs: sum(measured, ({ measurement }) => measurement.samples),
@@ -88,13 +87,13 @@ async function runPhase(
         }),
       );
     }
-    const shape = walShape(context);
-    const spec = loadSpec(context, shape, context.options.ratePerS ?? WAL_RATE_PER_S);
-    const defaults = { maxDurationS: context.durationS / step.count, minDurationS: Infinity };
-    const measurement = await context.measure(name, measureOptions(context, spec, defaults), step);
+    const spec = loadSpec(context, walShape(context), context.options.ratePerS ?? WAL_RATE_PER_S);
+    const measurement = await context.measure(name, spec, { maxDurationS: context.durationS / step.count, step });
     loads.forEach((load) => load.stop());
     await Promise.all(loads.map((load) => load.ended));
-    return { phase: phaseOf(name, others, measurement, commitsMs), measurement, shape };
+    const { judgedMs: walFsyncMs, p99IntervalMs, verdict } = measurement;
+    const commits = others.includes('backend') && { backendCommitMs: latencyOf(commitsMs) };
+    return { phase: { name, beside: [...others], walFsyncMs, ...commits, p99IntervalMs, verdict }, measurement };
   } finally {
     loads.forEach((load) => load.stop());
     await Promise.allSettled(loads.map((load) => load.ended));
@@ -104,24 +103,7 @@ async function runPhase(
 function otherSpec(context: RecipeContext, other: OtherLoad): LoadSpec {
   const directory = context.nextDirectory();
   if (other === 'backend') return loadSpec(context, backendShape(directory), BACKEND_COMMITS_PER_S);
-  const { shape, ratePerS } = neighbourSpec(other, directory);
-  return loadSpec(context, shape, ratePerS);
-}
-
-function phaseOf(
-  name: string,
-  others: readonly OtherLoad[],
-  { p99IntervalMs, judgedMs, verdict }: Measurement,
-  commitsMs: readonly number[],
-): Phase {
-  return {
-    name,
-    beside: [...others],
-    walFsyncMs: judgedMs,
-    ...(others.includes('backend') ? { backendCommitMs: latencyOf(commitsMs) } : {}),
-    p99IntervalMs,
-    verdict,
-  };
+  return { ...neighbourSpec(other, directory), seed: context.nextSeed() };
 }
 
 /** The neighbours with which the WAL fails, although it does not fail without them. */

@@ -6,9 +6,9 @@ import type { Probe } from '../../results/run/index.ts';
 import { PAGE_BYTES } from '../../judge/disk/writes.ts';
 import { PAGES_PER_SCATTERED_STEP } from '../load/database-load.ts';
 import type { DatabaseSpec, LoadSpec } from '../load/load.ts';
-import { measure, type Measurement, type MeasureOptions } from '../load/measurement.ts';
+import { measure, type Measurement } from '../load/measurement.ts';
 import { fixedSize } from '../load/record-sizes.ts';
-import { loadSpec, measureOptions, type RecipeContext } from './recipe.ts';
+import { loadSpec, measureOptions, type OwnOptions, type RecipeContext } from './recipe.ts';
 
 type Traits = NonNullable<Probe['traits']>;
 
@@ -22,8 +22,8 @@ export const TRAITS_BYTES = LARGE_WRITES * MIB;
 /** It stands for a database of any size: the pages of one commit are hardly ever adjacent in it. */
 export const DATABASE_FILE_BYTES = 64 * MIB;
 
-function trialOf(context: RecipeContext, spec: LoadSpec, maxDurationS = LONGEST_TRIAL_S): MeasureOptions {
-  return measureOptions(context, spec, { maxDurationS, minDurationS: Infinity, judged: 'write-and-sync' });
+function trialOf(maxDurationS: number): OwnOptions {
+  return { maxDurationS, judged: 'write-and-sync' };
 }
 
 function onDatabase(context: RecipeContext, directory: string, work: DatabaseSpec['work'], steps: number): LoadSpec {
@@ -34,7 +34,7 @@ function onDatabase(context: RecipeContext, directory: string, work: DatabaseSpe
 export async function fillDatabaseFile(context: RecipeContext): Promise<string> {
   const directory = context.nextDirectory();
   const spec = onDatabase(context, directory, 'fill', DATABASE_FILE_BYTES / MIB);
-  await context.measure('preparing', trialOf(context, spec, Math.min(LONGEST_TRIAL_S, context.durationS)));
+  await context.measure('preparing', spec, trialOf(Math.min(LONGEST_TRIAL_S, context.durationS)));
   return directory;
 }
 
@@ -56,7 +56,7 @@ export async function measureTraits(
     onDatabase(context, database, 'scattered writes', 60),
   ]) {
     if (context.measureContext.signal?.aborted) return undefined;
-    trials.push(await context.measure('single writes', trialOf(context, spec)));
+    trials.push(await context.measure('single writes', spec, trialOf(LONGEST_TRIAL_S)));
   }
   if (trials.some(({ partial, samples }) => partial || samples === 0)) return undefined;
   const [busy, idle, large, scattered] = trials as [Measurement, Measurement, Measurement, Measurement];
@@ -79,7 +79,7 @@ export async function measureTraits(
 /** Undefined if the filesystem cannot read past its cache, or only pretends to. */
 async function measureColdRead(context: RecipeContext, database: string): Promise<Traits['coldRead']> {
   const read = (work: DatabaseSpec['work'], steps: number): Promise<Measurement> =>
-    measure(trialOf(context, onDatabase(context, database, work, steps), 1), context.measureContext);
+    measure(measureOptions(context, onDatabase(context, database, work, steps), trialOf(1)), context.measureContext);
   try {
     const pages = await read('page reads', 2000);
     if (pages.samples === 0 || 1000 * pages.judgedMs.p50! < DEFAULT_THRESHOLDS.implausibleSync.value) return undefined;

@@ -1,4 +1,4 @@
-import { appendResult, loadSpec, measureOptions, WAL_BYTES, walShape, type Recipe } from './recipe.ts';
+import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe } from './recipe.ts';
 
 /** etcd's write-ahead log at full speed, until the verdict is certain. */
 export const wal: Recipe = {
@@ -10,7 +10,7 @@ export const wal: Recipe = {
   run: async (context) => {
     const shape = walShape(context);
     const spec = loadSpec(context, shape, context.options.ratePerS);
-    const main = await context.measure('wal', measureOptions(context, spec, { minDurationS: 5 }));
+    const main = await context.measure('wal', spec, { minDurationS: 5 });
     return appendResult(main, shape);
   },
 };
