@@ -1,5 +1,5 @@
 /** What a plan is made for: the objects of a cluster, how often they are written, and how its etcd is set up. */
-import { assumed, exactly, type Figure, type Input, type Read } from './estimate.ts';
+import { assumed, type Figure, type Input, measured, type Read } from './estimate.ts';
 import { keepsLogUntilSnapshot, type PresentDatabase } from '../judge/index.ts';
 import type { Settings } from '../results/run/index.ts';
 import { PODS_PER_NODE } from '../workload/index.ts';
@@ -101,10 +101,10 @@ export function resized(cluster: Cluster, nodes: number, pods: number): Cluster 
     };
   });
   // A file that is smaller than its estimate may just be new, so what is added to it counts in full.
-  const { sizeFactor: measured = () => 1 } = cluster;
+  const { sizeFactor: present = () => 1 } = cluster;
   const growth = Math.max(1, factors.nodes, factors.pods);
   const sizeFactor: Quantity = (read) => {
-    const factor = measured(read);
+    const factor = present(read);
     return Math.max(factor, 1 - (1 - Math.min(1, factor)) / growth);
   };
   // What a stated size holds beyond the known objects is taken for objects too. In a measured file it is free space.
@@ -134,7 +134,7 @@ const statusOfPods = assumed(
 );
 const eventsOfPods = assumed('events of a new pod', [4, 5, 8], 'over 60,000 events for 15,000 pods');
 const eventsOfNodes = assumed('events of a node', [1 / 3600, 3.5 / 3600, 10 / 3600], NVSENTINEL);
-const writesOfPods = exactly('writes of a pod from creation to deletion', 7, RECORDED);
+const writesOfPods = measured('writes of a pod from creation to deletion', 7, RECORDED);
 const lease = assumed('size of a Lease', [500, 700, 870], `${RECORDED}, and ${NVSENTINEL}`);
 const node = assumed('size of a node', [8_000, 17_000, 55_000], `15 to 20 KB; 54 KB with GPUs (${NVSENTINEL})`);
 const statusOfNodes = assumed('status writes of a node', [1 / 300, 1 / 230, 1 / 100], `every 230 s (${NVSENTINEL})`);

@@ -205,22 +205,19 @@ export function observeBackup(file: Pick<DiskFile, 'read' | 'sizeBytes'>, keyPre
   for (const { main, isTombstone, kv } of storedRevisions(bolt)) {
     const key = keyOf(kv);
     const kind = kindOf(key);
-    const before = latest.get(key);
-    if (before !== undefined) {
-      kind.count--;
-      kind.bytes -= before;
-    }
     if (isTombstone) {
       latest.delete(key);
       continue;
     }
-    const { length } = valueOf(kv);
-    latest.set(key, length);
-    kind.count++;
-    kind.bytes += length;
+    latest.set(key, valueOf(kv).length);
     if (main <= compactedAt) continue;
     if (createRevisionOf(kv) === main) kind.creates++;
     else kind.updates++;
+  }
+  for (const [key, length] of latest) {
+    const kind = kindOf(key);
+    kind.count++;
+    kind.bytes += length;
   }
   if (keyPrefix !== undefined && ![...latest.keys()].some((key) => key.startsWith(keyPrefix))) {
     throw new OperationError(`it has no keys below ${keyPrefix}: check --etcd-prefix`);

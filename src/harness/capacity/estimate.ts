@@ -21,10 +21,6 @@ export type Read = (figure: Figure) => number;
 
 export const readValue: Read = ({ value }) => value;
 
-export function exactly(name: string, value: number, source: string): Figure {
-  return { name, value, low: value, high: value, source, origin: 'measured' };
-}
-
 /** `spread` 1.2: the true figure may be 1.2 times larger or smaller. */
 export function measured(name: string, value: number, source: string, spread = 1): Figure {
   return { name, value, low: value / spread, high: value * spread, source, origin: 'measured' };

@@ -1,11 +1,11 @@
 /** What a member of etcd needs for a cluster: database, memory, writes to disk, network, and times of maintenance. */
 import { normalQuantile } from '../../common/base/normal-quantile.ts';
 import { type Random, seededRandom } from '../../common/base/random.ts';
-import { syncsPerS } from '../judge/disk/writes.ts';
+import { BACKEND_COMMITS_PER_S, PAGE_BYTES, syncsPerS } from '../judge/disk/writes.ts';
 import { sum } from '../results/stats/index.ts';
 import { assumed, estimate, type Figure, measured, readValue, type Read } from './estimate.ts';
 import { LOG_ENTRIES, type Cluster, type ObjectKind, type Quantity } from './cluster.ts';
-import { COMMITS_PER_S, PAGE_BYTES, type PageUse, pageUse } from './pages.ts';
+import { type PageUse, pageUse } from './pages.ts';
 import type { Needs } from './document.ts';
 
 /** The usual length of `/registry/pods/NAMESPACE/NAME`. */
@@ -120,6 +120,7 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
   const correction = { live: liveFactor(readValue), history: historyBytes.value / (history(readValue) || 1) };
   const writes = (read: Read): number => writeRate(kinds, read);
   const syncs = (read: Read): number => read(SYNC_ERROR) * syncsPerS(writes(read), read(syncMs) / 1000);
+  const commits = (read: Read): number => Math.min(BACKEND_COMMITS_PER_S, writes(read));
   const logged = (read: Read): number => loggedBytesPerS(kinds, read);
   const mix = cluster.mix?.concat(kinds.filter(({ pageFactor }) => pageFactor !== undefined)) ?? kinds;
   const memory = (read: Read): number => {
@@ -139,10 +140,11 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
     walBytesPerS: estimate((read) => read(LOG_ERROR) * (logged(read) + STATE_RECORD_BYTES * syncs(read))),
     networkBytesPerS: estimate((read) => (members - 1) * logged(read)),
     diskBytesPerS: estimate((read) => {
-      const changedPages = PAGES_PER_COMMIT * Math.min(COMMITS_PER_S, writes(read));
+      const changedPages = PAGES_PER_COMMIT * commits(read);
       return logged(read) * (1 + read(overhead.pages)) + changedPages * PAGE_BYTES;
     }),
-    diskWritesPerS: estimate((read) => read(DEVICE_WRITES_PER_SYNC) * (syncs(read) + commitSyncsPerS(writes(read)))),
+    // bbolt syncs twice for each commit.
+    diskWritesPerS: estimate((read) => read(DEVICE_WRITES_PER_SYNC) * (syncs(read) + 2 * commits(read))),
     defragmentS: estimate((read) => copyS(inUse(read), read(DEFRAGMENT_S_PER_GB))),
     restoreS: estimate((read) => copyS(database(read), read(RESTORE_S_PER_GB))),
     catchUpS: estimate((read) => copyS(database(read), 1e9 / read(NETWORK_BYTES_PER_S))),
@@ -194,9 +196,4 @@ const PROCESS_BYTES = 44e6;
 /** The index of all keys in memory. Source: etcd, "Storage Memory Usage Benchmark". */
 export function indexBytes(keys: number, revisions: number, keyBytes: number): number {
   return keys * (120 + keyBytes) + revisions * 40;
-}
-
-/** bbolt syncs twice for each commit. */
-function commitSyncsPerS(writesPerS: number): number {
-  return 2 * Math.min(COMMITS_PER_S, writesPerS);
 }

@@ -10,7 +10,6 @@ import {
   type ObjectKind,
   type Quantity,
 } from './cluster.ts';
-import type { PresentDatabase } from '../judge/index.ts';
 
 export interface ObservedKind {
   /** The resource, as kubectl names it. */
@@ -26,7 +25,7 @@ export interface ObservedKind {
   readonly createsPerS: number | undefined;
 }
 
-export interface Observed extends Pick<Cluster, 'burstFactor' | 'warnings' | 'inputs'> {
+export interface Observed extends Pick<Cluster, 'present' | 'burstFactor' | 'warnings' | 'inputs'> {
   /** By default `measured`. */
   readonly origin?: Origin;
   readonly kinds: readonly ObservedKind[];
@@ -39,8 +38,6 @@ export interface Observed extends Pick<Cluster, 'burstFactor' | 'warnings' | 'in
   readonly rateWarnings?: readonly string[];
   /** Only without Kubernetes: how long the history is kept, as seen or as advised. */
   readonly retention?: { readonly everyS: number; readonly isSeen: boolean };
-  /** Undefined for a cluster that does not exist yet. */
-  readonly present?: PresentDatabase | undefined;
 }
 
 /** Values of kinds whose size is not known. Sources: as for `usualObjects`. */
@@ -63,12 +60,7 @@ const FIXED =
 /** Only these add to the range: varying each of a thousand custom resources would take minutes. */
 const MOST_VARIED_KINDS = 12;
 
-export interface ClusterSettings {
-  readonly members: number;
-  readonly compactEveryS: number;
-}
-
-export function observedCluster(observed: Observed, settings: ClusterSettings): Cluster {
+export function observedCluster(observed: Observed, settings: Pick<Cluster, 'members' | 'compactEveryS'>): Cluster {
   const {
     kinds,
     source,

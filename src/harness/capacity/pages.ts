@@ -5,9 +5,9 @@
  * This follows the rules of bbolt 1.4 for leaves (`node.go`: split, rebalance) on a smaller number of objects.
  */
 import type { Random } from '../../common/base/random.ts';
-import { sum } from '../results/stats/index.ts';
+import { BACKEND_COMMITS_PER_S, PAGE_BYTES } from '../judge/disk/writes.ts';
+import { firstTrue, sum } from '../results/stats/index.ts';
 
-export const PAGE_BYTES = 4096;
 const PAGE_HEADER_BYTES = 16;
 /** The header of an element and its key, a revision of 17 bytes. */
 const ELEMENT_BYTES = 16 + 17;
@@ -48,8 +48,6 @@ interface Span {
 
 /** Enough for an overhead that differs by about 1 % between seeds. */
 const SIMULATED_REVISIONS = 20_000;
-/** etcd commits to its database every 100 ms, and bbolt splits leaves only then. */
-export const COMMITS_PER_S = 10;
 /** Writes between two commits while many objects are written one after the other. */
 const BULK_WRITES = 500;
 /** Compaction intervals that are simulated. After that, the overhead hardly changes. */
@@ -81,10 +79,10 @@ export function pageUse(kinds: readonly WrittenKind[], options: PageUseOptions):
   const neighbours = isPacked || writesPerS === 0 ? 0 : OLD_NEIGHBOURS;
   const total = objects * (1 + neighbours) + writesPerS * compactEveryS * INTERVALS;
   const stream = new Stream(kinds, Math.min(1, SIMULATED_REVISIONS / Math.max(1, total)), random);
-  stream.writesPerCommit = isPacked ? BULK_WRITES : writesPerS / COMMITS_PER_S;
+  stream.writesPerCommit = isPacked ? BULK_WRITES : writesPerS / BACKEND_COMMITS_PER_S;
   stream.fill(neighbours);
   if (neighbours > 0) stream.forgetNeighbours();
-  stream.writesPerCommit = writesPerS / COMMITS_PER_S;
+  stream.writesPerCommit = writesPerS / BACKEND_COMMITS_PER_S;
   for (let interval = 1; interval <= INTERVALS; interval++) {
     stream.write(compactEveryS);
     if (interval < INTERVALS) stream.compact();
@@ -98,8 +96,9 @@ class Stream {
   private readonly scale: number;
   private readonly random: Random;
   private readonly current: Revision[][];
-  private leaves: Leaf[] = [{ revisions: [], bytes: PAGE_HEADER_BYTES }];
+  private leaves: Leaf[] = [leafOf([])];
   private writes = 0;
+  /** bbolt splits leaves only at a commit. */
   writesPerCommit = 1;
   private file = new PageFile();
   private uncommitted = 0;
@@ -181,7 +180,7 @@ class Stream {
 
   /** bbolt never changes pages in place: it writes a changed leaf somewhere else. */
   private written(changed: Leaf): Leaf[] {
-    const leaves = isSplit(changed) ? split(changed) : [changed];
+    const leaves = split(changed);
     for (const leaf of leaves) leaf.span = this.file.allocate(pagesOf(leaf));
     return leaves;
   }
@@ -319,10 +318,6 @@ function isUnderfull({ revisions, bytes }: Leaf): boolean {
 }
 
 /** A leaf of up to four revisions is never split, however large they are. */
-function isSplit({ revisions, bytes }: Leaf): boolean {
-  return revisions.length > 2 * LEAST_KEYS && bytes >= PAGE_BYTES;
-}
-
 function split({ revisions, bytes }: Leaf): Leaf[] {
   const parts: Leaf[] = [];
   let from = 0;
@@ -348,13 +343,7 @@ function picker(weights: readonly number[]): (random: Random) => number {
   const ends = weights.map((weight) => (total += weight));
   return (random) => {
     const drawn = random.float() * total;
-    let [low, high] = [0, total > 0 ? ends.length - 1 : 0];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (drawn < ends[middle]!) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return firstTrue(0, total > 0 ? ends.length - 1 : 0, (i) => drawn < ends[i]!);
   };
 }
 

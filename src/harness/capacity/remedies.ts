@@ -1,6 +1,6 @@
 /** What makes a database smaller. */
 import { formatSeconds } from '../results/run/index.ts';
-import { EVENT_TTL_S, none, type Cluster } from './cluster.ts';
+import { EVENT_TTL_S, none, type Cluster, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { databaseOf, type Overhead } from './needs.ts';
 import type { Plan } from './document.ts';
@@ -14,9 +14,9 @@ const SHORTEST = { eventTtlS: 900, compactEveryS: 60 };
 export function remediesFor(cluster: Cluster, overhead: Overhead, largest: string): Plan['remedies'] {
   const bytesOf = (one: Cluster): number => databaseOf({ ...one, present: undefined }, overhead)(readValue);
   const before = bytesOf(cluster);
-  const kinds = (change: (kind: Cluster['kinds'][number]) => Cluster['kinds'][number]): Cluster => ({
+  const changed = (name: string, change: (kind: ObjectKind) => Partial<ObjectKind>): Cluster => ({
     ...cluster,
-    kinds: cluster.kinds.map(change),
+    kinds: cluster.kinds.map((kind) => (kind.name === name ? { ...kind, ...change(kind) } : kind)),
   });
   // A setting that is already as short would save nothing, and drops out below.
   const ttlS = eventTtlOf(cluster);
@@ -26,9 +26,7 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
   const candidates: { readonly text: string; readonly after: Cluster; readonly isForAnyEtcd?: true }[] = [
     {
       text: `Keep events for ${formatSeconds(SHORTEST.eventTtlS)} ${unless} (kube-apiserver --event-ttl=${SHORTEST.eventTtlS / 60}m)`,
-      after: kinds((kind) =>
-        kind.name === 'events' ? { ...kind, count: (read) => keptShare * kind.count(read) } : kind,
-      ),
+      after: changed('events', (kind) => ({ count: (read) => keptShare * kind.count(read) })),
     },
     {
       text: `Compact every ${compactEveryS} s instead of every ${cluster.compactEveryS} s (kube-apiserver --etcd-compaction-interval=${compactEveryS}s)`,
@@ -36,22 +34,16 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
     },
     {
       text: 'List fewer images in the status of each node (kubelet nodeStatusMaxImages: 10)',
-      after: kinds((kind) =>
-        kind.name === 'nodes' ? { ...kind, valueBytes: (read) => Math.min(kind.valueBytes(read), 8_000) } : kind,
-      ),
+      after: changed('nodes', (kind) => ({ valueBytes: (read) => Math.min(kind.valueBytes(read), 8_000) })),
     },
     {
       text: `Trim ${largest} by a quarter (long annotations, data that belongs elsewhere)`,
       isForAnyEtcd: true,
-      after: kinds((kind) =>
-        kind.name === largest ? { ...kind, valueBytes: (read) => 0.75 * kind.valueBytes(read) } : kind,
-      ),
+      after: changed(largest, (kind) => ({ valueBytes: (read) => 0.75 * kind.valueBytes(read) })),
     },
     {
       text: 'Store events in a second etcd (kube-apiserver --etcd-servers-overrides=/events#https://HOST:2379)',
-      after: kinds((kind) =>
-        kind.name === 'events' ? { ...kind, count: none, createsPerS: none, updatesPerS: none } : kind,
-      ),
+      after: changed('events', () => ({ count: none, createsPerS: none, updatesPerS: none })),
     },
   ];
   return candidates

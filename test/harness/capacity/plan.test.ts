@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
 import { usualCluster, type Cluster, type ObjectKind } from '../../../src/harness/capacity/cluster.ts';
 import { makePlan } from '../../../src/harness/capacity/index.ts';
-import { assumed, estimate, exactly, measured } from '../../../src/harness/capacity/estimate.ts';
+import { assumed, estimate, measured } from '../../../src/harness/capacity/estimate.ts';
 import { indexBytes, needsOf } from '../../../src/harness/capacity/needs.ts';
 import { syncsPerS } from '../../../src/harness/judge/disk/writes.ts';
 
@@ -27,7 +27,7 @@ describe('estimate', () => {
   it('names the input that moves it most, and adds the deviations of all', () => {
     const size = assumed('size', [50, 100, 200], 'a guess');
     const count = measured('count', 10, 'metrics', 1.1);
-    const result = estimate((read) => read(size) * read(count) * read(exactly('factor', 2, 'known')));
+    const result = estimate((read) => read(size) * read(count) * read(measured('factor', 2, 'known')));
     expect(result).toMatchObject({ value: 2000, because: ['size (assumed: a guess)', 'count (measured: metrics)'] });
     expect(result.high).toBeCloseTo(2000 * Math.exp(Math.hypot(Math.log(2), Math.log(1.1))));
   });
@@ -207,7 +207,7 @@ describe('the range of the planned WAL syncs', () => {
       ...BARE,
       kinds: [kind],
       compactEveryS: 5,
-      syncMs: exactly('time of a WAL sync', syncMs, 'metrics of etcd'),
+      syncMs: measured('time of a WAL sync', syncMs, 'metrics of etcd'),
     });
     expect(Math.abs(walSyncsPerS.value / syncs - 1)).toBeLessThan(0.1);
     expect(walSyncsPerS.low).toBeLessThan(syncs);
