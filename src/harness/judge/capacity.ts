@@ -1,34 +1,12 @@
 /** Quota, compaction retention and snapshot count, which depend on how much the cluster writes. */
 import { formatBytes, formatCount, formatNumber, formatSeconds, formatShare } from '../results/run/index.ts';
-import type { Evidence, Recommendation, MeasuredRun } from '../results/run/index.ts';
+import type { Evidence, Recommendation } from '../results/run/index.ts';
 import { BUNDLED_NOTE, isBundled } from './evidence.ts';
 import type { Case } from './evidence.ts';
 import { quotaFor } from './quota.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const { apiserverCompaction, quotaMax, retentionDefault, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
-
-/** How fast the database grew under the load. Only for runs that were stored without an expected size. */
-interface Growth {
-  readonly bytesPerS: number;
-  readonly evidence: Evidence;
-}
-
-function measuredGrowth(run: MeasuredRun): Growth | undefined {
-  const start = run.server.dbSizeStartBytes;
-  const end = run.server.dbSizeBytes;
-  if (start === undefined || start === null || end === null || run.durationS <= 0 || end <= start) return undefined;
-  const bytesPerS = (end - start) / run.durationS;
-  return {
-    bytesPerS,
-    evidence: {
-      text: `The database grew by ${formatBytes(end - start)} in ${formatSeconds(run.durationS)} under this load`,
-      metric: 'server.dbSizeBytes',
-      value: bytesPerS,
-      unit: 'bytes/s',
-    },
-  };
-}
 
 export function capacity(context: Case): Recommendation[] {
   return [quota(context), retention(context), snapshotCount(context)];
@@ -93,18 +71,21 @@ function neededBytes({ run, facts }: Case): Size | undefined {
     const later = `The quota leaves room for ${formatBytes(horizon.dbBytes)}, after ${horizon.months} months of ${formatShare(horizon.growthPerMonth)} growth (assumed; see etcdmark plan --run)`;
     return { bytes: Math.max(bytes, horizon.dbBytes), because: [...because, { text: later }] };
   }
-  const growth = measuredGrowth(run);
-  if (growth === undefined) {
-    const bytes = run.target.kind === 'endpoints' ? run.server.dbSizeBytes : null;
+  // Runs that were stored without an expected size only tell how fast the database grew under the load.
+  const { dbSizeStartBytes: start = null, dbSizeBytes: end } = run.server;
+  if (start === null || end === null || run.durationS <= 0 || end <= start) {
+    const bytes = run.target.kind === 'endpoints' ? end : null;
     if (bytes === null) return undefined;
     const text = `The database has ${formatBytes(bytes)} now`;
     return { bytes, because: [{ text, metric: 'server.dbSizeBytes', value: bytes, unit: 'bytes' }] };
   }
+  const grew = `The database grew by ${formatBytes(end - start)} in ${formatSeconds(run.durationS)} under this load`;
+  const growth = { text: grew, metric: 'server.dbSizeBytes', value: (end - start) / run.durationS, unit: 'bytes/s' };
   // With a compaction every R seconds, up to 2 R seconds of history remain.
   const spanS = 2 * apiserverCompaction.value;
-  const bytes = (run.server.dbSizeStartBytes ?? 0) + growth.bytesPerS * spanS;
+  const bytes = start + growth.value * spanS;
   const text = `kube-apiserver compacts every ${formatSeconds(apiserverCompaction.value)}, so the database holds up to ${formatSeconds(spanS)} of history: about ${formatBytes(bytes)} (estimate)`;
-  return { bytes, because: [growth.evidence, { text, value: bytes, unit: 'bytes' }] };
+  return { bytes, because: [growth, { text, value: bytes, unit: 'bytes' }] };
 }
 
 /** In Kubernetes no value helps, because kube-apiserver compacts the history itself. */
@@ -144,12 +125,13 @@ function snapshotCount({ run }: Case): Recommendation {
     current,
     source: DEFAULT_THRESHOLDS.snapshotCount.source,
   };
+  const because: Evidence[] = [];
+  const kept = { ...head, answer: 'keep', recommended: current } as const;
+  const keep = (text: string): Recommendation => ({ ...kept, because: [...because, { text }] });
   if (!keepsLogUntilSnapshot(run.target.version) && current !== null && current > wanted) {
-    const because = [{ text: 'From etcd 3.6 on, a lower value saves no memory' }];
-    return { ...head, answer: 'keep', recommended: current, because };
+    return keep('From etcd 3.6 on, a lower value saves no memory');
   }
   const writesPerS = run.total.ratePerS;
-  const because: Evidence[] = [];
   if (writesPerS > 0) {
     because.push({
       text: `At ${formatNumber(writesPerS)} writes per second, ${formatCount(wanted)} entries are reached in ${formatSeconds(wanted / writesPerS)}`,
@@ -168,18 +150,11 @@ function snapshotCount({ run }: Case): Recommendation {
     };
   }
   if (current > wanted && writesPerS > 0 && wanted / writesPerS < snapshotIntervalMin.value) {
-    because.push({
-      text: `A lower value would cause a snapshot more often than every ${formatSeconds(snapshotIntervalMin.value)}`,
-    });
-    return { ...head, answer: 'keep', recommended: current, because };
+    return keep(
+      `A lower value would cause a snapshot more often than every ${formatSeconds(snapshotIntervalMin.value)}`,
+    );
   }
-  if (current <= wanted)
-    return {
-      ...head,
-      answer: 'keep',
-      recommended: current,
-      because: [...because, { text: 'The log in memory is already short' }],
-    };
+  if (current <= wanted) return keep('The log in memory is already short');
   because.push({ text: `etcd keeps up to ${formatCount(current)} entries in memory between snapshots` });
   return { ...head, answer: 'change', recommended: wanted, because };
 }

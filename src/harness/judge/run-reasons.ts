@@ -131,8 +131,8 @@ function excuseFor(run: MeasuredRun, { metric, comparison, value }: Threshold): 
     // A response time starts at the scheduled time. A service time starts when the request is sent.
     const lateMs = latency === 'responseMs' ? (generator.scheduleLagMs?.p99 ?? 0) : 0;
     const delayMs = lateMs + (generator.eventLoopDelayP99Ms ?? 0);
-    if (busy && compare(measured - delayMs - longestWaitMs(run), comparison, value)) return ofCpu;
-    if (!compare(measured - delayMs, comparison, value)) return undefined;
+    if (busy && COMPARISONS[comparison].holds(measured - delayMs - longestWaitMs(run), value)) return ofCpu;
+    if (!COMPARISONS[comparison].holds(measured - delayMs, value)) return undefined;
     return ofGenerator(
       `The load generator was up to ${formatMs(delayMs)} late (p99), so the target may have met the limit.`,
     );
@@ -181,19 +181,19 @@ function judgeThreshold(run: MeasuredRun, { metric, comparison, value, unit }: T
   const share = metric.endsWith('Share');
   const inUnit = unit ?? (/Ms\.[a-zA-Z0-9]+$/.test(metric) ? 'ms' : undefined);
   const format = (figure: number): string => (share ? formatShare(figure) : formatQuantity(figure, inUnit));
-  const limit = `must be ${COMPARISON_WORDS[comparison]} ${format(value)}`;
+  const limit = `must be ${COMPARISONS[comparison].word} ${format(value)}`;
   const name = metricName(metric);
   if (measured === undefined) return { metric, verdict: 'inconclusive', text: `${name}: not measured (${limit}).` };
-  const verdict = compare(measured, comparison, value) ? 'pass' : 'fail';
+  const verdict = COMPARISONS[comparison].holds(measured, value) ? 'pass' : 'fail';
   return { metric, verdict, text: `${name}: ${besideLimit(measured, value, format)} (${limit}).` };
 }
 
-const COMPARISON_WORDS: Readonly<Record<Threshold['comparison'], string>> = {
-  '<': 'below',
-  '<=': 'at most',
-  '>': 'above',
-  '>=': 'at least',
-  '=': 'exactly',
+const COMPARISONS: Record<Threshold['comparison'], { word: string; holds(figure: number, limit: number): boolean }> = {
+  '<': { word: 'below', holds: (figure, limit) => figure < limit },
+  '<=': { word: 'at most', holds: (figure, limit) => figure <= limit },
+  '>': { word: 'above', holds: (figure, limit) => figure > limit },
+  '>=': { word: 'at least', holds: (figure, limit) => figure >= limit },
+  '=': { word: 'exactly', holds: (figure, limit) => figure === limit },
 };
 
 /** The name of a figure for people, or its path if it has none. */
@@ -224,21 +224,6 @@ const FIGURE_NAMES: Readonly<Record<string, string>> = {
   'serviceMs.max': 'Longest service time',
   'serviceMs.stdDev': 'Standard deviation of the service time',
 };
-
-function compare(measured: number, comparison: Threshold['comparison'], limit: number): boolean {
-  switch (comparison) {
-    case '<':
-      return measured < limit;
-    case '<=':
-      return measured <= limit;
-    case '>':
-      return measured > limit;
-    case '>=':
-      return measured >= limit;
-    case '=':
-      return measured === limit;
-  }
-}
 
 function completeness(run: MeasuredRun): Reason[] {
   if (!run.partial) return [];

@@ -26,15 +26,12 @@ interface TimeoutCase {
 }
 
 export function timeouts(context: Case): Recommendation[] {
-  const { run } = context;
-  const settings = run.target.settings ?? {};
-  const unknown = noRttReason(context);
   return timeoutsFor({
-    settings,
+    settings: context.run.target.settings ?? {},
     measured: peerRtt(context),
-    unknown,
+    unknown: noRttReason(context),
     disk: diskFigure(context),
-    longest: longestSync(run),
+    longest: longestSync(context.run),
   });
 }
 

@@ -2,7 +2,7 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { besideLimit, formatCheck, formatSeconds, formatShare, worstFirst } from '../../results/run/index.ts';
 import type { Check, Latency, Verdict } from '../../results/run/index.ts';
-import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
+import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from '../thresholds.ts';
 import { judgeP99 } from './percentile.ts';
 import type { CheckId, Found } from './shapes.ts';
 import { isStall, longestOf, stallLimitMs, stallVerdict, type Timeouts } from './stalls.ts';
@@ -267,15 +267,14 @@ function figureText(name: string, check: Partial<Check>, verb: 'must' | 'should'
 
 /** Whoever allows slower syncs than etcd does also allows what follows from them. */
 export function thresholdsFor(budgetMs: number, source?: string): Thresholds {
-  const { walFsyncHealthyP99 } = DEFAULT_THRESHOLDS;
+  const { walFsyncHealthyP99, backendCommitP99, slowApply, writeWait } = DEFAULT_THRESHOLDS;
   const factor = Math.max(1, budgetMs / walFsyncHealthyP99.value);
-  const loosened = (['backendCommitP99', 'slowApply', 'writeWait'] as const).map((name) => [
-    name,
-    { ...DEFAULT_THRESHOLDS[name], value: factor * DEFAULT_THRESHOLDS[name].value },
-  ]);
+  const loosened = (limit: Limit): Limit => ({ ...limit, value: factor * limit.value });
   return {
     ...DEFAULT_THRESHOLDS,
-    ...(Object.fromEntries(loosened) as Partial<Thresholds>),
+    backendCommitP99: loosened(backendCommitP99),
+    slowApply: loosened(slowApply),
+    writeWait: loosened(writeWait),
     walFsyncHealthyP99: { ...walFsyncHealthyP99, value: budgetMs, ...definedOf({ source }) },
   };
 }

@@ -2,6 +2,7 @@
 import { countOf, formatBytes, formatShare } from '../../results/run/index.ts';
 import { isBundled } from '../evidence.ts';
 import { unplannedElections } from '../members.ts';
+import { nextStep } from '../next-steps.ts';
 import { isNearQuota } from '../quota.ts';
 import { DEFAULT_THRESHOLDS, ETCD_MIXIN } from '../thresholds.ts';
 import { type FindingRule, MEASUREMENT_RULES } from './finding-rule.ts';
@@ -74,12 +75,12 @@ export const CLUSTER_RULES: readonly FindingRule[] = [
     severity: 'info',
     title: 'This run measured the bundled cluster, not etcd',
     text: 'The result for the disk is valid for etcd on the same volume. Rates, latencies, CPU and memory use are not.',
-    step: 'realEtcd',
     check: ({ run }) =>
       isBundled(run) && {
         ...(run.target.diskModel !== undefined && {
           text: 'Its disk was simulated, so the result is only as good as the model: probe a real volume before you rely on it. Rates, CPU and memory use are not those of etcd.',
         }),
+        next: nextStep('realEtcd', run),
         because: [{ text: `Target: bundled cluster, ${countOf(run.target.members, 'member')}` }],
       },
   },

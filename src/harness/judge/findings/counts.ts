@@ -32,7 +32,6 @@ export const COUNT_RULES: readonly FindingRule[] = [
     source: MEASUREMENT_RULES,
     severity: 'unknown',
     title: 'One member alone may be fast enough on this disk',
-    check: ({ run }) =>
-      overloadsSharedDisk(run) && run.disk?.verdict !== 'fail' && { text: `${sharedDiskText(run)}.`, because: [] },
+    check: ({ run }) => overloadsSharedDisk(run) && { text: `${sharedDiskText(run)}.`, because: [] },
   },
 ];

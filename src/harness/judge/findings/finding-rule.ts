@@ -1,6 +1,5 @@
 import type { Finding, RunCause } from '../../results/run/index.ts';
 import type { Case } from '../evidence.ts';
-import type { STEPS } from '../next-steps.ts';
 import type { Rule } from '../rule.ts';
 
 /** The evidence, and whatever differs from the declaration of the rule. */
@@ -13,8 +12,6 @@ export type Explained = Case & { readonly cause: RunCause | undefined };
 export interface FindingRule extends Rule<Explained, Found>, Pick<Finding, 'severity' | 'title'> {
   /** What it means, if the title and the next step do not say that. */
   readonly text?: string;
-  /** In place of `next`: the same load with other options. */
-  readonly step?: keyof typeof STEPS;
 }
 
 export const MEASUREMENT_RULES = 'etcdmark, measurement rules';

@@ -1,7 +1,6 @@
 /** The findings of a Run: what its disk, its load and its cluster show. */
 import { type Finding, fullVolumeText, SEVERITIES } from '../../results/run/index.ts';
 import { WARNING_RULES } from '../disk/warnings.ts';
-import { nextStep } from '../next-steps.ts';
 import { applyRules } from '../rule.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { CLUSTER_RULES } from './cluster.ts';
@@ -17,8 +16,7 @@ export function findings(context: Explained): Finding[] {
   const rules = fullVolumeText(context.run) === undefined ? FINDING_RULES : VALIDITY_RULES;
   const all = rules.flatMap((rule) =>
     applyRules([rule], context, DEFAULT_THRESHOLDS).map((found): Finding => {
-      const step = rule.step && nextStep(rule.step, context.run);
-      const { id, severity, title, text, next = step, because, source } = { ...rule, ...found };
+      const { id, severity, title, text, next, because, source } = { ...rule, ...found };
       const settle = text !== undefined && next !== undefined && { settle: next };
       return { code: id, severity, title, text: text ?? next ?? '', because, ...settle, source };
     }),

@@ -4,6 +4,7 @@ import type { Bottleneck, Evidence, RunCause } from '../../results/run/index.ts'
 import { median } from '../../results/stats/index.ts';
 import { otherPrograms } from '../cpu-waits.ts';
 import type { Case } from '../evidence.ts';
+import { nextStep } from '../next-steps.ts';
 import { type Explained, type FindingRule, type Found, MEASUREMENT_RULES } from './finding-rule.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
@@ -51,8 +52,8 @@ export const LOAD_RULES: readonly FindingRule[] = [
     source: 'Barrett and others, "Virtual machine warmup blows hot and cold" (2017)',
     severity: 'unknown',
     title: 'The run did not reach a steady state',
-    step: 'longer',
-    check: ({ run: { steadyState } }) => steadyState?.reached === false && { text: steadyState.text, because: [] },
+    check: ({ run }) =>
+      run.steadyState?.reached === false && { text: run.steadyState.text, next: nextStep('longer', run), because: [] },
   },
 ];
 
