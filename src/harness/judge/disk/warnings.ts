@@ -80,7 +80,7 @@ export const WARNING_RULES: readonly WarningRule[] = [
     doubt: { ...NOT_DURABLE, because: 'this is a network filesystem', next: 'Give etcd a block device.' },
     check: ({ facts: { mount } }) =>
       mount &&
-      /^(nfs|cifs|smb|9p|virtiofs|fuse|ceph|glusterfs|lustre)/.test(mount.filesystem) && {
+      /^(nfs|cifs|smb|9p|virtiofs|fuse|ceph|glusterfs|lustre|beegfs|gpfs|afs)/.test(mount.filesystem) && {
         text: `On ${mount.filesystem}, the server decides whether a sync makes data durable. etcd advises against network filesystems.`,
       },
   },

@@ -97,3 +97,11 @@ it.each<[string, Partial<Observations>, Partial<Observations>]>([
     probeWarnings(observed('sata-ssd', changes)).some((one) => one.code === code);
   expect(sides.map(warns)).toEqual([false, true]);
 });
+
+it.each(['gpfs', 'beegfs', 'afs'])('does not pass the network filesystem %s', (filesystem) => {
+  const observations = observed('nfs', { facts: { ...facts('nfs'), mount: { filesystem, options: [] } } });
+  expect(judged({}, { observations }).checks?.[0]).toMatchObject({
+    verdict: 'inconclusive',
+    doubt: 'network-filesystem',
+  });
+});
