@@ -1,38 +1,19 @@
 /** Quota, compaction retention and snapshot count, which depend on how much the cluster writes. */
 import { formatBytes, formatCount, formatNumber, formatSeconds, formatShare } from '../results/run/index.ts';
-import type { Evidence, Recommendation, MeasuredRun } from '../results/run/index.ts';
+import type { Evidence, Recommendation } from '../results/run/index.ts';
 import { BUNDLED_NOTE, isBundled } from './evidence.ts';
 import type { Case } from './evidence.ts';
 import { quotaFor } from './quota.ts';
+import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
-/** How fast the database grew under the load. Only for runs that were stored without an expected size. */
-interface Growth {
-  readonly bytesPerS: number;
-  readonly evidence: Evidence;
-}
-
-function measuredGrowth(run: MeasuredRun): Growth | undefined {
-  const start = run.server.dbSizeStartBytes;
-  const end = run.server.dbSizeBytes;
-  if (start === undefined || start === null || end === null || run.durationS <= 0 || end <= start) return undefined;
-  const bytesPerS = (end - start) / run.durationS;
-  return {
-    bytesPerS,
-    evidence: {
-      text: `The database grew by ${formatBytes(end - start)} in ${formatSeconds(run.durationS)} under this load`,
-      metric: 'server.dbSizeBytes',
-      value: bytesPerS,
-      unit: 'bytes/s',
-    },
-  };
-}
+const { apiserverCompaction, quotaMax, retentionDefault, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
 
 export function capacity(context: Case): Recommendation[] {
   return [quota(context), retention(context), snapshotCount(context)];
 }
 
 function quota(context: Case): Recommendation {
-  const { run, facts, thresholds } = context;
+  const { run, facts } = context;
   const current = (run.target.fill ?? run.target).isQuotaRaised
     ? null
     : (run.target.settings?.quotaBackendBytes ?? null);
@@ -41,7 +22,7 @@ function quota(context: Case): Recommendation {
     flag: '--quota-backend-bytes',
     unit: 'bytes',
     current,
-    source: thresholds.quotaMax.source,
+    source: quotaMax.source,
   };
   const need = neededBytes(context);
   if (need === undefined) {
@@ -54,9 +35,9 @@ function quota(context: Case): Recommendation {
     };
   }
   const fileBytes = run.server.dbSizeBytes ?? 0;
-  const recommended = quotaFor(need.bytes, { fileBytes, quotaBytes: current ?? undefined }, thresholds);
-  const [bytes, usual] = [Math.max(need.bytes, fileBytes), quotaFor(need.bytes, { fileBytes }, thresholds)];
-  const max = thresholds.quotaMax.value;
+  const recommended = quotaFor(need.bytes, { fileBytes, quotaBytes: current ?? undefined });
+  const [bytes, usual] = [Math.max(need.bytes, fileBytes), quotaFor(need.bytes, { fileBytes })];
+  const max = quotaMax.value;
   const above = `A database of ${formatBytes(bytes)} needs a quota above the ${formatBytes(max)} that etcd recommends as the maximum: make it smaller if you can`;
   const because = [
     ...(usual > max ? [{ text: above }] : []),
@@ -81,7 +62,7 @@ interface Size {
   readonly because: Evidence[];
 }
 
-function neededBytes({ run, facts, thresholds }: Case): Size | undefined {
+function neededBytes({ run, facts }: Case): Size | undefined {
   if (facts.expectedDbBytes !== undefined) {
     const { expectedDbBytes: bytes, horizon } = facts;
     const text = `If this load goes on, its objects and their history make a database of about ${formatBytes(bytes)}`;
@@ -90,22 +71,25 @@ function neededBytes({ run, facts, thresholds }: Case): Size | undefined {
     const later = `The quota leaves room for ${formatBytes(horizon.dbBytes)}, after ${horizon.months} months of ${formatShare(horizon.growthPerMonth)} growth (assumed; see etcdmark plan --run)`;
     return { bytes: Math.max(bytes, horizon.dbBytes), because: [...because, { text: later }] };
   }
-  const growth = measuredGrowth(run);
-  if (growth === undefined) {
-    const bytes = run.target.kind === 'endpoints' ? run.server.dbSizeBytes : null;
+  // Runs that were stored without an expected size only tell how fast the database grew under the load.
+  const { dbSizeStartBytes: start = null, dbSizeBytes: end } = run.server;
+  if (start === null || end === null || run.durationS <= 0 || end <= start) {
+    const bytes = run.target.kind === 'endpoints' ? end : null;
     if (bytes === null) return undefined;
     const text = `The database has ${formatBytes(bytes)} now`;
     return { bytes, because: [{ text, metric: 'server.dbSizeBytes', value: bytes, unit: 'bytes' }] };
   }
+  const grew = `The database grew by ${formatBytes(end - start)} in ${formatSeconds(run.durationS)} under this load`;
+  const growth = { text: grew, metric: 'server.dbSizeBytes', value: (end - start) / run.durationS, unit: 'bytes/s' };
   // With a compaction every R seconds, up to 2 R seconds of history remain.
-  const spanS = 2 * thresholds.apiserverCompaction.value;
-  const bytes = (run.server.dbSizeStartBytes ?? 0) + growth.bytesPerS * spanS;
-  const text = `kube-apiserver compacts every ${formatSeconds(thresholds.apiserverCompaction.value)}, so the database holds up to ${formatSeconds(spanS)} of history: about ${formatBytes(bytes)} (estimate)`;
-  return { bytes, because: [growth.evidence, { text, value: bytes, unit: 'bytes' }] };
+  const spanS = 2 * apiserverCompaction.value;
+  const bytes = start + growth.value * spanS;
+  const text = `kube-apiserver compacts every ${formatSeconds(apiserverCompaction.value)}, so the database holds up to ${formatSeconds(spanS)} of history: about ${formatBytes(bytes)} (estimate)`;
+  return { bytes, because: [growth, { text, value: bytes, unit: 'bytes' }] };
 }
 
 /** In Kubernetes no value helps, because kube-apiserver compacts the history itself. */
-function retention({ run, thresholds }: Case): Recommendation {
+function retention({ run }: Case): Recommendation {
   const { autoCompactionMode, autoCompactionRetention } = run.target.settings ?? {};
   const isByRevision = autoCompactionMode === 'revision' && autoCompactionRetention !== '0';
   return {
@@ -116,12 +100,12 @@ function retention({ run, thresholds }: Case): Recommendation {
     current: autoCompactionRetention ?? null,
     recommended: autoCompactionRetention ?? '0',
     because: [
-      { text: `kube-apiserver compacts the history every ${formatSeconds(thresholds.apiserverCompaction.value)}` },
+      { text: `kube-apiserver compacts the history every ${formatSeconds(apiserverCompaction.value)}` },
       {
-        text: `Only an etcd without Kubernetes needs this setting; ${formatSeconds(thresholds.retentionDefault.value)} is usual`,
+        text: `Only an etcd without Kubernetes needs this setting; ${formatSeconds(retentionDefault.value)} is usual`,
       },
     ],
-    source: `${thresholds.apiserverCompaction.source}; ${thresholds.retentionDefault.source}`,
+    source: `${apiserverCompaction.source}; ${retentionDefault.source}`,
   };
 }
 
@@ -131,22 +115,23 @@ export function keepsLogUntilSnapshot(version: string): boolean {
 }
 
 /** snapshot-count: after how many entries etcd takes a snapshot. */
-function snapshotCount({ run, thresholds }: Case): Recommendation {
+function snapshotCount({ run }: Case): Recommendation {
   const current = run.target.settings?.snapshotCount ?? null;
-  const wanted = thresholds.snapshotCount.value;
+  const wanted = DEFAULT_THRESHOLDS.snapshotCount.value;
   const head = {
     setting: 'snapshot-count',
     flag: '--snapshot-count',
     unit: 'entries',
     current,
-    source: thresholds.snapshotCount.source,
+    source: DEFAULT_THRESHOLDS.snapshotCount.source,
   };
+  const because: Evidence[] = [];
+  const kept = { ...head, answer: 'keep', recommended: current } as const;
+  const keep = (text: string): Recommendation => ({ ...kept, because: [...because, { text }] });
   if (!keepsLogUntilSnapshot(run.target.version) && current !== null && current > wanted) {
-    const because = [{ text: 'From etcd 3.6 on, a lower value saves no memory' }];
-    return { ...head, answer: 'keep', recommended: current, because };
+    return keep('From etcd 3.6 on, a lower value saves no memory');
   }
   const writesPerS = run.total.ratePerS;
-  const because: Evidence[] = [];
   if (writesPerS > 0) {
     because.push({
       text: `At ${formatNumber(writesPerS)} writes per second, ${formatCount(wanted)} entries are reached in ${formatSeconds(wanted / writesPerS)}`,
@@ -164,19 +149,12 @@ function snapshotCount({ run, thresholds }: Case): Recommendation {
       settle: 'Check the members’ command line. The default is 10,000 in etcd 3.6 and 100,000 before',
     };
   }
-  if (current > wanted && writesPerS > 0 && wanted / writesPerS < thresholds.snapshotIntervalMin.value) {
-    because.push({
-      text: `A lower value would cause a snapshot more often than every ${formatSeconds(thresholds.snapshotIntervalMin.value)}`,
-    });
-    return { ...head, answer: 'keep', recommended: current, because };
+  if (current > wanted && writesPerS > 0 && wanted / writesPerS < snapshotIntervalMin.value) {
+    return keep(
+      `A lower value would cause a snapshot more often than every ${formatSeconds(snapshotIntervalMin.value)}`,
+    );
   }
-  if (current <= wanted)
-    return {
-      ...head,
-      answer: 'keep',
-      recommended: current,
-      because: [...because, { text: 'The log in memory is already short' }],
-    };
+  if (current <= wanted) return keep('The log in memory is already short');
   because.push({ text: `etcd keeps up to ${formatCount(current)} entries in memory between snapshots` });
   return { ...head, answer: 'change', recommended: wanted, because };
 }
