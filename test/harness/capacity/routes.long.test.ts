@@ -1,7 +1,6 @@
 /** The same cluster gets the same plan by any route, and a larger one never needs less. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import '../../support/remembered-needs.ts';
 import { usualObjects } from '../../../src/harness/capacity/cluster.ts';
 import { readValue } from '../../../src/harness/capacity/estimate.ts';
 import { capacityFacts, objectsOf, type Plan } from '../../../src/harness/capacity/index.ts';

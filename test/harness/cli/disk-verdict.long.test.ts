@@ -3,7 +3,6 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import '../../support/remembered-needs.ts';
 import { OperationError } from '../../../src/common/base/errors.ts';
 import { plannedNeeds } from '../../../src/harness/capacity/index.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';

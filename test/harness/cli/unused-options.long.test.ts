@@ -10,7 +10,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import '../../support/remembered-needs.ts';
 import { defineCommand, GLOBAL_OPTIONS, type Command } from '../../../src/harness/cli/command.ts';
 import { typedTexts } from '../../../src/harness/cli/command-line.ts';
 import { COMMANDS, runProgram } from '../../../src/harness/cli/program.ts';

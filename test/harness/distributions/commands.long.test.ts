@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import '../../support/remembered-needs.ts';
 import type { Tree } from '../../../src/harness/host/tree.ts';
 import { parseRun, type Run } from '../../../src/harness/results/run/index.ts';
 import { runCli, type CliOutcome } from '../../support/cli.ts';

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import '../../support/remembered-needs.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
 import { judgeRun } from '../../../src/harness/judge/index.ts';
 import { RECIPES } from '../../../src/harness/probe/index.ts';

@@ -61,7 +61,10 @@ interface Cycle {
   readonly costMs: number;
 }
 
-type Counted = Cycle & { readonly count: number };
+interface Counted {
+  readonly cycle: Cycle;
+  readonly count: number;
+}
 
 interface Phase {
   readonly writesPerS: number;
@@ -92,7 +95,7 @@ export function feltOn(limits: VolumeLimits, load: Writes): Felt {
   const volume = { ...limits, savedS };
   const compacting = through(volume, compaction, { cycles: batches });
   const bursts = times(WINDOW_S / BURST.everyS, through(volume, burst, { ms: 1000 * BURST.lengthS }));
-  const restMs = Math.max(0, WINDOW_MS - sum([...compacting, ...bursts], (one) => one.count * one.lengthMs));
+  const restMs = Math.max(0, WINDOW_MS - sum([...compacting, ...bursts], ({ cycle, count }) => count * cycle.lengthMs));
   return {
     window: () => windowOf([...through(volume, usual, { ms: restMs }), ...bursts, ...compacting]),
     burst: () => windowOf(bursts),
@@ -112,8 +115,10 @@ function through(volume: VolumeLimits, phase: Phase, length: { cycles: number } 
   const lackingMs = countOf(free) * mean(free, ({ costMs, lengthMs }) => costMs - lengthMs);
   const savedMs = 1000 * volume.savedS;
   const freeShare = savedMs === 0 ? 0 : lackingMs <= savedMs ? 1 : savedMs / lackingMs;
-  const counted = (cycles: readonly Cycle[], share: number): Counted[] =>
-    cycles.map((cycle) => ({ ...cycle, count: (share * countOf(cycles)) / cycles.length }));
+  const counted = (cycles: readonly Cycle[], share: number): Counted[] => {
+    const count = (share * countOf(cycles)) / cycles.length;
+    return cycles.map((cycle) => ({ cycle, count }));
+  };
   return [...counted(free, freeShare), ...counted(limited, 1 - freeShare)].filter(({ count }) => count > 0);
 }
 
@@ -128,7 +133,8 @@ function cycleOf(volume: Speed, phase: Phase, batch: Size, isLimited: boolean): 
   const { writesPerS, bytesPerS, pauseMs } = phase;
   const costOf = (size: Size): number => costMsOf(volume, size);
   let [syncMs, commitMs, syncCostMs, commitCostMs, walSyncsPerS] = [SYNC_MS, 0, 0, 0, 0];
-  for (let round = 0; round < ROUNDS; round++) {
+  // Within the limits, nothing changes after the second round.
+  for (let round = 0; round < (isLimited ? ROUNDS : 2); round++) {
     walSyncsPerS = syncsPerS(writesPerS, syncMs / 1000);
     // Each sync writes the last page of the WAL again.
     syncCostMs = costOf({ writes: DEVICE_WRITES_PER_SYNC, pages: 1 + bytesPerS / walSyncsPerS / PAGE_BYTES });
@@ -150,7 +156,7 @@ function arrivesWithin(ms: number, writesPerMs: number): number {
 }
 
 function times(factor: number, cycles: readonly Counted[]): Counted[] {
-  return cycles.map((cycle) => ({ ...cycle, count: factor * cycle.count }));
+  return cycles.map(({ cycle, count }) => ({ cycle, count: factor * count }));
 }
 
 /** A write waits for the commit, for the sync that is under way, and for its own. */
@@ -158,13 +164,13 @@ function waitMs({ blockedMs, syncMs }: Cycle): number {
   return blockedMs + 2 * syncMs;
 }
 
-function slowestCommitMs(cycles: readonly Cycle[]): number {
-  return Math.max(2 * SYNC_MS, ...cycles.map(({ commitMs }) => commitMs));
+function slowestCommitMs(cycles: readonly Counted[]): number {
+  return Math.max(2 * SYNC_MS, ...cycles.map(({ cycle }) => cycle.commitMs));
 }
 
 function windowOf(cycles: readonly Counted[]): ReturnType<Felt['burst']> {
   const latency = (from: (cycle: Cycle, ms: number) => number): Latency =>
-    expectedLatency((ms) => sum(cycles, (cycle) => cycle.count * from(cycle, ms)));
+    expectedLatency((ms) => sum(cycles, ({ cycle, count }) => count * from(cycle, ms)));
   const longestMs = slowestCommitMs(cycles);
   return {
     walFsyncMs: latency(({ syncMs, syncs, blockedMs, writesPerMs }, ms) =>

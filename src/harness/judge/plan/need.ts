@@ -26,17 +26,12 @@ const COPY = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 /** The database, its copy during a defragmentation, and a snapshot. */
 const RECOMMENDED_COPIES = 3;
 
-/** Many disks ask for the need of one load. */
-const computed = new WeakMap<DiskLoad, Map<number, Speed>>();
-
 /** Where it is unknown what a volume saves up, it is taken to save nothing. */
 export function diskNeed(load: DiskLoad, savedS = 0): DiskNeed {
   const { walBytesPerS, databaseBytes, quotaBytes } = load;
   const writes = writesOf(load);
   const { burstWritesPerS, burstWalBytesPerS } = writes;
-  const known = computed.get(load) ?? new Map<number, Speed>();
-  const minimum = known.get(savedS) ?? leastSpeed(writes, { savedS, isStrict: load.isStrict });
-  computed.set(load, known.set(savedS, minimum));
+  const minimum = leastSpeed(writes, { savedS, isStrict: load.isStrict });
   const forCopy = Math.max(Math.min(databaseBytes / COPY.usualS, COPY.enoughBytesPerS), databaseBytes / COPY.longestS);
   return {
     burstWritesPerS,
@@ -62,14 +57,24 @@ export function leastSpeed(writes: Writes, terms: Terms): Speed {
 /** The rates of writes that `keepsUp` looks ahead to are the powers of this, up to about three times the rate. */
 const AHEAD = { ratio: 1.2, steps: 6 };
 
+/** The disks of a plan ask the same questions many times. A plan has a few hundred different ones. */
+const answers = new Map<string, boolean>();
+const MOST_ANSWERS = 20_000;
+
+/** Whether etcd passes the checks with this much of one resource, and plenty of the other. */
+export function keepsUp(...question: Parameters<typeof passesAhead>): boolean {
+  const id = JSON.stringify(question);
+  if (answers.size >= MOST_ANSWERS) answers.clear();
+  if (!answers.has(id)) answers.set(id, passesAhead(...question));
+  return answers.get(id)!;
+}
+
 /**
- * Whether etcd passes the checks with this much of one resource, and plenty of the other.
- *
  * A p99 has two traps for an order. Quiet time hides a slow burst, so that more load would seem to need less: the burst must pass on its
  * own. And slow samples count for nothing until they are 1 %, and then all at once: so n times the writes must pass on n² times the
  * volume, which makes the need rise before that edge.
  */
-export function keepsUp(key: keyof Speed, value: number, writes: Writes, { savedS, isStrict }: Terms): boolean {
+function passesAhead(key: keyof Speed, value: number, writes: Writes, { savedS, isStrict }: Terms): boolean {
   const felt = (n: number): Felt =>
     feltOn({ iops: Infinity, mibPerS: Infinity, [key]: value * n ** 2, savedS }, timesWrites(writes, n));
   const rate = Math.max(1, writes.writesPerS);
