@@ -74,6 +74,15 @@ it.each<[string, Changes, Changes]>([
   ['disk-unknown', {}, { server: { unseenMembers: ['m2'] } }],
   ['disk-healthy', { server: { unseenMembers: ['m2'] } }, {}],
   ['disk-healthy', failedCheck({}), { disk }],
+  ['disk-healthy', failedCheck({ verdict: 'inconclusive' }), { disk }],
+  [
+    'disk-healthy',
+    failedCheck({
+      decidedBy: 'wal-fsync',
+      checks: [{ id: 'wal-fsync', verdict: 'fail', text: 'A slow period', source: 'etcd' }],
+    }),
+    { disk },
+  ],
   ['disk-healthy', { disk, server: { backendCommitMs: bucketed({ 256: 100 }) } }, { disk }],
   ['disk-healthy', { disk, ...slowing(10) }, { disk }],
   ['disk-degraded', { disk, server: { walFsyncMs: bucketed({ 16: 1000 }) } }, { disk, server: slow }],

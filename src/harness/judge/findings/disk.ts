@@ -101,13 +101,14 @@ function worstCheck(context: Explained): Found | undefined {
     const isDoubted = unsafeVolume(run) ?? slowerDisk(context) ?? run.server.unseenMembers?.[0];
     return isDoubted ? undefined : { text: 'Its synced writes stay within etcd’s budget.', because };
   }
-  const band = disk?.band ?? 'healthy';
+  // The p99 of the whole time can be healthy although the disk is not.
+  const band = disk?.band === 'healthy' ? undefined : disk?.band;
   if (verdict === 'inconclusive') {
     const title = check === probed ? 'The disk probe is inconclusive' : 'The disk may be too slow';
-    return { id: `disk-${band}`, severity: 'unknown', title, next, because };
+    return { id: `disk-${band ?? 'inconclusive'}`, severity: 'unknown', title, next, because };
   }
   const found = { title: `The disk ${ruleOf(id).fault}`, next, because };
-  if (id !== 'wal-fsync')
+  if (id !== 'wal-fsync' || band === undefined)
     return { ...found, id: `disk-${id === 'stall' ? 'stalls' : 'failed-check'}`, severity: 'critical' };
   return { ...found, id: `disk-${band}`, severity: band === 'degraded' ? 'warning' : 'critical' };
 }
