@@ -6,6 +6,7 @@ import type { DiskLoad } from '../judge/plan/index.ts';
 import { formatBytes, formatMs, formatNumber, formatShare } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertPlannable } from './bounds.ts';
+import { chosenIn, presentIn } from './chosen.ts';
 import { EVENT_TTL_S, resized, usualCluster, type Cluster } from './cluster.ts';
 import type { Candidate } from './disks.ts';
 import { estimate, times, type Input } from './estimate.ts';
@@ -72,7 +73,7 @@ export function makePlan(options: PlanOptions): Plan {
     schemaVersion: 1,
     kind: 'plan',
     verdict:
-      then.disks.find(({ name }) => then.order.present ?? name === then.order.disk)?.verdict ??
+      (presentIn(then) ?? chosenIn(then))?.verdict ??
       (then.disks.every(({ verdict }) => verdict === 'fail') ? 'fail' : 'inconclusive'),
     source,
     members: cluster.members,
@@ -159,8 +160,7 @@ function tooLarge({ order: { databaseBytes }, ...today }: ClusterNeeds, growthPe
 
 /** In a cluster that exists, a value is only pasted if the present one is known. */
 function settingsOf({ present, settings = {} }: Cluster, needs: ClusterNeeds, rttMs: number): Plan['settings'] {
-  const disk = needs.disks.find(({ name }) => name === needs.order.disk);
-  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, disk?.longestSyncMs ?? 0, settings);
+  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, chosenIn(needs)?.longestSyncMs ?? 0, settings);
   const all = [
     ['heartbeat-interval', heartbeatMs, settings.heartbeatIntervalMs],
     ['election-timeout', electionMs, settings.electionTimeoutMs],

@@ -7,7 +7,6 @@
  */
 export { answered } from './answer.ts';
 export type { Format } from './blocks.ts';
-export { chosenIn } from './describe/plan-volume.ts';
 export { loadLine } from './describe/run-answer.ts';
 export { probeLine } from './describe/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';

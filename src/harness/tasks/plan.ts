@@ -5,6 +5,7 @@ import { splitList } from '../../common/base/units.ts';
 import { DISK_MODELS, productOf, providerOf, PROVIDERS } from '../../common/disk-models/index.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
 import {
+  chosenIn,
   logEntriesOf,
   makePlan,
   PODS_PER_NODE,
@@ -17,7 +18,7 @@ import {
 } from '../capacity/index.ts';
 import { readModel } from '../cluster/index.ts';
 import { modelFromProbe } from '../probe/index.ts';
-import { chosenIn, type ResultOf } from '../report/index.ts';
+import type { ResultOf } from '../report/index.ts';
 import { clusterField, formatBytes, formatSeconds, formatShare } from '../results/run/index.ts';
 import { paceOf } from '../workload/index.ts';
 import { commandText, type TaskContext } from './context.ts';

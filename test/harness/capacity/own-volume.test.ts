@@ -56,3 +56,16 @@ it('calls the minimum computed, and marks an order only where there is one', asy
   expect(page).toMatch(/Latency by IOPS.*>minimum<.*>recommended</s);
   expect(page).not.toContain('>order<');
 });
+
+it('holds for the size of --what-if, and names that of today beside it', async () => {
+  const text = await render(await planned('--nodes=120', '--what-if=nodes=400', '--disk=gp3'), 'markdown');
+  expect(text).toContain('This holds for 400 nodes, 12,000 pods.');
+  expect(text).toContain('today 120 nodes');
+});
+
+it('says how to choose another disk if this one cannot be raised', async () => {
+  expect(await render(await planned('--nodes=400', '--disk=gp2:100GiB'), 'markdown')).toMatch(
+    /Replace it.*plan without/s,
+  );
+  expect(await render(RAISED, 'markdown')).not.toContain('plan without');
+});

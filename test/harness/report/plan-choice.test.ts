@@ -7,5 +7,7 @@ it.each(['gp3:1GiB,gp3:40GiB', 'gp3:40GiB,gp3:1GiB', 'gp3:80GiB,gp3:40GiB'])(
     const { stdout } = await runCli(['plan', '--nodes=5', `--disk=${disks}`]);
     expect(stdout).toMatch(/^✓ Take gp3/);
     expect(stdout).toMatch(/^ +Size +40 GiB/m);
+    const json = await runCli(['plan', '--nodes=5', `--disk=${disks}`, '--json']);
+    expect(JSON.parse(json.stdout)).toMatchObject({ verdict: 'pass' });
   },
 );

@@ -5,7 +5,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import type { Plan } from '../../capacity/index.ts';
+import { chosenIn, type Plan } from '../../capacity/index.ts';
 import {
   admissionText,
   classesDocument,
@@ -29,7 +29,7 @@ import { DISTRIBUTION_IDS, DISTRIBUTIONS } from '../../host/distributions.ts';
 import { environmentOf } from '../../host/environment.ts';
 import { sweep, vacate } from '../../host/own-folder.ts';
 import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
-import { chosenIn, render } from '../../report/index.ts';
+import { render } from '../../report/index.ts';
 import { commandText } from '../../tasks/context.ts';
 import {
   givenFlags,

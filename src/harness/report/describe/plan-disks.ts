@@ -1,6 +1,6 @@
 /** The decision of a plan: which disk to take and why, and what it costs. */
 import { throughputText } from '../../../common/disk-models/index.ts';
-import type { Offer, Plan } from '../../capacity/index.ts';
+import { chosenIn, type Offer, type Plan, presentIn } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { countOf, formatBytes, formatCount, formatMs } from '../../results/run/index.ts';
 import {
@@ -17,7 +17,7 @@ import {
   table,
 } from '../blocks.ts';
 import { joined, OR } from './parts.ts';
-import { chosenIn, money, presentIn, presentText, speedText } from './plan-volume.ts';
+import { money, presentText, speedText } from './plan-volume.ts';
 
 const LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
 /** More disks are folded away. */
@@ -58,7 +58,8 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
   ];
   const [present, text] = [presentIn(plan), presentText(plan)];
   if (present && text) {
-    return { verdict: present.verdict, text, second: { text: `${present.title}: ${present.text}.` }, figures };
+    const next = chosen === undefined ? ' To choose another disk, plan without --disk.' : '';
+    return { verdict: present.verdict, text, second: { text: `${present.title}: ${present.text}.${next}` }, figures };
   }
   return { ...(chosen ? takeText(plan, chosen) : refusalText(plan)), figures };
 }

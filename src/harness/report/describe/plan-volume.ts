@@ -1,23 +1,11 @@
 /** The volume of a plan: whether to keep the user's own, the one order, and what more money buys. */
 import { throughputText } from '../../../common/disk-models/index.ts';
-import type { Offer, Plan } from '../../capacity/index.ts';
-import { bestOf, MARGIN, raiseBy, lastsUntil, SYNC_MS, type Until } from '../../judge/plan/index.ts';
+import { chosenIn, type Offer, type Plan, presentIn } from '../../capacity/index.ts';
+import { MARGIN, raiseBy, lastsUntil, SYNC_MS, type Until } from '../../judge/plan/index.ts';
 import { countOf, formatBytes, formatCount, formatMs, type Resources } from '../../results/run/index.ts';
 import { type Blocks, chart, type DataTable, paragraph, section, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
 import { AND, joined, roughly } from './parts.ts';
-
-export function chosenIn(plan: Plan): Offer | undefined {
-  const { disks, order } = plan.target ?? plan;
-  // Volumes that differ only in size have one name. An earlier release can have chosen by another rule.
-  const named = disks.filter(({ name }) => name === order.disk);
-  return bestOf(named)[0] ?? named[0];
-}
-
-export function presentIn(plan: Plan): Offer | undefined {
-  const { disks, order } = plan.target ?? plan;
-  return order.present && disks[0];
-}
 
 export function money(amount: number | null, { prices: { currency } }: Plan): string {
   if (amount === null) return 'unknown';
@@ -115,6 +103,8 @@ export function volumeReasons(plan: Plan): string | undefined {
         : `It counts on the ${formatMs(1000 * savedS)} of unused IOPS that ${title} saves up in published tests.`,
       (chosen ?? present)?.withCredits &&
         'Its burst credits count, because the usual load stays under half of its baseline.',
+      order.iops > (order.sustained?.iops ?? Infinity) &&
+        'The baseline of the machine may be lower, because the volume needs its IOPS only for peaks of under a second.',
       isLarger && 'The order is larger than the data needs, because this disk has that speed only at this size.',
     ],
     ' ',
@@ -140,7 +130,12 @@ export function stepsTable(plan: Plan): Blocks {
     [marked.iops, marked.name],
   ]);
   return table({
-    columns: ['IOPS', ...(hasPrices ? ['Monthly cost'] : []), 'WAL p99 in a burst', 'Commits in a compaction'],
+    columns: [
+      'Computed for IOPS',
+      ...(hasPrices ? ['Monthly cost'] : []),
+      'WAL p99 in a burst',
+      'Commits in a compaction',
+    ],
     rows: steps.map((step) => [
       joined([formatCount(step.iops), names.get(step.iops)], ', '),
       ...(hasPrices ? [money(step.pricePerMonth, plan)] : []),

@@ -1,6 +1,6 @@
 /** A capacity plan, from which a platform engineer can order disks and memory. */
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
-import { type Estimate, GUIDE_SOURCE, type Plan } from '../../capacity/index.ts';
+import { chosenIn, type Estimate, GUIDE_SOURCE, type Plan } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import {
   clusterText,
@@ -37,7 +37,7 @@ import { paceText } from './pace.ts';
 import { joined, reasonList, roughly } from './parts.ts';
 import { decision, diskChoice, disksFact, shownDisks } from './plan-disks.ts';
 import { machineFact, needsInFull, settingsFact, settingsToPaste, volumeCheck } from './plan-order.ts';
-import { chosenIn, stepsTable, volumeTable, whatMoneyBuys } from './plan-volume.ts';
+import { stepsTable, volumeTable, whatMoneyBuys } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
 
 export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions): Blocks {
@@ -62,7 +62,7 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   }
   const about = joined([plan.source, countOf(plan.members, 'member'), `planned on ${plan.horizon.from}`]);
   return [
-    answer({ ...decided, about, next: [holdsForText(plan.cluster) ?? []].flat() }),
+    answer({ ...decided, about, next: [holdsForText(plannedCluster(plan)) ?? []].flat() }),
     inMarkdown(
       facts([
         ['Cluster', clusterInShort(plan)],
@@ -92,14 +92,26 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   ];
 }
 
+/** With --what-if, the answer is for the later size, and not for the stated one. */
+function plannedCluster({ cluster, target }: Plan): Plan['cluster'] {
+  if (target === undefined) return cluster;
+  return { ...cluster, nodes: target.nodes, pods: Math.round(target.pods), databaseBytes: undefined };
+}
+
 function clusterInShort(plan: Plan): string {
   const { nodes, pods } = plan.target ?? plan;
   const { parameters, peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
   const size = plan.profile !== undefined && plan.cluster?.nodes === undefined ? {} : { nodes, pods: Math.round(pods) };
+  const today = plan.target && clusterText({ nodes: plan.nodes, pods: Math.round(plan.pods) });
   const write =
     leastWriteMs && `a round trip of ${formatMs(peerRttMs)}, so a write takes at least ${formatMs(leastWriteMs)}`;
   return joined(
-    [plan.profile, clusterText({ ...size, parameters }), countOf(plan.members, 'member'), write || undefined],
+    [
+      plan.profile,
+      joined([clusterText({ ...size, parameters }), today && `(today ${today})`], ' '),
+      countOf(plan.members, 'member'),
+      write || undefined,
+    ],
     ', ',
   );
 }
