@@ -66,7 +66,7 @@ function neededBytes({ run, facts }: Case): Size | undefined {
   if (facts.expectedDbBytes !== undefined) {
     const { expectedDbBytes: bytes, horizon } = facts;
     const text = `If this load goes on, its objects and their history make a database of about ${formatBytes(bytes)}`;
-    const because = [{ text, value: bytes, unit: 'bytes' }];
+    const because = [{ text: horizon ? `${text}, before the cluster grows` : text, value: bytes, unit: 'bytes' }];
     if (horizon === undefined) return { bytes, because };
     const later = `The quota leaves room for ${formatBytes(horizon.dbBytes)}, after ${horizon.months} months of ${formatShare(horizon.growthPerMonth)} growth (assumed; see etcdmark plan --run)`;
     return { bytes: Math.max(bytes, horizon.dbBytes), because: [...because, { text: later }] };
@@ -155,6 +155,6 @@ function snapshotCount({ run }: Case): Recommendation {
     );
   }
   if (current <= wanted) return keep('The log in memory is already short');
-  because.push({ text: `etcd keeps up to ${formatCount(current)} entries in memory between snapshots` });
+  because.unshift({ text: `etcd keeps up to ${formatCount(current)} entries in memory between snapshots` });
   return { ...head, answer: 'change', recommended: wanted, because };
 }

@@ -190,7 +190,7 @@ function heartbeatNeed(context: TimeoutCase): Need {
   const rttMs = context.measured?.value;
   const value = recommendHeartbeat(rttMs ?? 0, { ...context, settings: {} });
   if (rttMs === undefined)
-    return { value, because: `for a round trip of up to ${formatMs(value)}; it was not measured` };
+    return { value, because: `enough for a round trip of ${formatMs(value)}; yours was not measured` };
   const because = `the round trip is ${formatMs(rttMs)}`;
   if (value <= recommendHeartbeat(rttMs, context)) return { value, because };
   return { value: Math.ceil(rttMs * heartbeatPerRttMin.value), because };
@@ -224,7 +224,10 @@ function electionNeed(neededHeartbeatMs: number, context: TimeoutCase): Need {
  */
 function leastElection(heartbeatMs: number, rttMs: number, perStall: number, { longest }: Bounds): Need {
   const { value, because } = [
-    { value: electionDefault.value, because: `etcd’s default${longest.value > 0 ? ' outlasts the longest sync' : ''}` },
+    {
+      value: electionDefault.value,
+      because: `etcd’s default ${longest.value > 0 ? 'outlasts the longest sync' : 'is enough'}`,
+    },
     { value: rttMs * electionPerRtt.value, because: `${electionPerRtt.value} round trips of ${formatMs(rttMs)}` },
     {
       value: heartbeatMs * electionPerHeartbeat.value,

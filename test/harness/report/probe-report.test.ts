@@ -40,7 +40,7 @@ describe('the page about a probe', () => {
       ['ladder', 'fsync'],
       ['100/s is the highest rate', 'At least up to 100/s, synced writes stay within the 10 ms budget'],
     ],
-    ['together', together, ['neighbours', 'fsync'], ['with image-pull', 'over the budget']],
+    ['together', together, ['neighbours', 'fsync'], ['with image-pull', 'over the limit']],
     [
       'sustained',
       sustained,

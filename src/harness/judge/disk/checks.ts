@@ -236,11 +236,12 @@ function checkOf(id: CheckId, subject: Subject, own: Found, limits: Limits): Che
   const { verdict, measured, needed, doubt = '', because = OWN_DOUBTS[doubt] } = found;
   const isWarning = verdict === 'pass' && found.isWarning;
   const isMissed = verdict !== 'pass' || (isWarning === true && rule.warns === true);
+  const isTarget = verdict === 'pass' && (isMissed || found !== doubted);
   const figures = definedOf({ measured, needed, unit: rule.unit, member, fromS, toS });
   return {
     id,
     verdict,
-    text: found.text ?? figureText(rule.name, figures, verdict === 'pass' && isMissed ? 'should' : 'must', found.bound),
+    text: found.text ?? figureText(rule.name, figures, isTarget ? 'should' : 'must', found.bound),
     source: Object.hasOwn(thresholds, rule.source) ? thresholds[rule.source as keyof Thresholds].source : rule.source,
     ...figures,
     ...(isWarning && { isWarning }),

@@ -76,11 +76,14 @@ export function bottleneckOf(cause: RunCause | undefined): Bottleneck {
   return { answer: BOTTLENECKS[cause.cause] ?? 'server queue', because: cause.evidence.map((text) => ({ text })) };
 }
 
+export function causeText({ cause, because }: RunCause): string {
+  return `${cause === 'unknown' ? 'The cause is unknown' : 'The cause'}: ${because}`;
+}
+
 function ofCause({ run, cause }: Explained): Found | false {
   const { answer, because } = bottleneckOf(cause);
   if (cause === undefined) return run.total.scheduled > 0 && { text: 'The target completed the load.', because };
-  const title = `${cause.cause === 'unknown' ? 'The cause is unknown' : 'The cause'}: ${cause.because}`;
-  const found = { title, text: cause.steps[0]!, because };
+  const found = { title: causeText(cause), text: cause.steps[0]!, because };
   if (cause.cause === 'quota') return { ...found, id: 'quota-reached', severity: 'critical' };
   if (cause.cause === 'disk-neighbour') return { ...found, id: 'disk-neighbour-load', severity: 'critical' };
   if (answer === 'cannot tell') return { ...found, id: 'bottleneck-unknown', severity: 'unknown' };

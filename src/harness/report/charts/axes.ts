@@ -85,7 +85,7 @@ export function latencyLines({ labels, values, x, budgetMs, reachesMs = 0, point
 /** The legend of `latencyLines`. */
 export function linesLegend(labels: readonly string[], budgetMs?: number): LegendEntry[] {
   const lines = labels.map((label, i): LegendEntry => ({ label, mark: 'line', ...SERIES[i]! }));
-  if (budgetMs !== undefined) lines.push({ label: `budget of ${formatMs(budgetMs)}`, mark: 'line', colour: 'fail' });
+  if (budgetMs !== undefined) lines.push({ label: `limit of ${formatMs(budgetMs)}`, mark: 'line', colour: 'fail' });
   return lines;
 }
 

@@ -25,10 +25,10 @@ export function fsyncChart(
   const top = 10 ** Math.ceil(Math.log10(Math.max(10, ...counts)));
   return {
     title,
-    caption: `Number of ${calls} by duration. The p99 must be below the budget of ${formatMs(budgetMs)}. Both axes are logarithmic.`,
+    caption: `Number of ${calls} by duration. The p99 must be below the limit of ${formatMs(budgetMs)}. Both axes are logarithmic.`,
     legend: [
-      { label: 'within the budget', mark: 'area', colour: 'accent' },
-      { label: `over the budget`, mark: 'area', colour: 'fail' },
+      { label: 'within the limit', mark: 'area', colour: 'accent' },
+      { label: `over the limit`, mark: 'area', colour: 'fail' },
       { label: 'p99', mark: 'line', colour: 'text', dash: [5, 4] },
     ],
     description: `${formatCount(latency.count)} ${calls}: median ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}, max ${formatMs(latency.max)}. ${formatShare(late / latency.count)} took ${formatMs(budgetMs)} or longer.`,
@@ -95,7 +95,7 @@ function fsyncSpec(
           color: LATE_COLOUR,
         },
       },
-      ...line(budgetMs, { color: COLOUR.fail, strokeWidth: 2 }, `${formatMs(budgetMs)} budget`, 2),
+      ...line(budgetMs, { color: COLOUR.fail, strokeWidth: 2 }, `${formatMs(budgetMs)} limit`, 2),
       ...line(p99Ms, { color: COLOUR.text, strokeDash: [5, 4], strokeWidth: 1.5 }, `p99 ${formatMs(p99Ms)}`, 1),
     ],
   };

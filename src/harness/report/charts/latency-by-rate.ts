@@ -71,11 +71,11 @@ export function ladderChart(probe: Probe, table: Chart['table'], budgetMs: numbe
   const held = probe.maxRateWithinBudgetPerS ?? 0;
   const found =
     held === 0
-      ? 'No rate was certainly within the budget.'
-      : `${formatRate(held)} is the highest rate within the budget.`;
+      ? 'No rate was certainly within the limit.'
+      : `${formatRate(held)} is the highest rate within the limit.`;
   return {
     title: 'Latency by rate of synced writes',
-    caption: `${found} Latency starts at the scheduled time of a write, so it includes the wait when the disk falls behind. A cross means that the p99 was over the budget or that the rate was not reached. Both axes are logarithmic.`,
+    caption: `${found} Latency starts at the scheduled time of a write, so it includes the wait when the disk falls behind. A cross means that the p99 was over the limit or that the rate was not reached. Both axes are logarithmic.`,
     legend: linesLegend([RESPONSE, SERVICE], budgetMs),
     description: found,
     height: 230,

@@ -15,10 +15,10 @@ export function neighbourChart(probe: Probe, table: Chart['table'], budgetMs: nu
     .join(' ');
   return {
     title: 'WAL latency during other work on the disk',
-    caption: `p99 of fdatasync with its ${formatShare(probe.confidence)} confidence interval. The red line is the budget of ${formatMs(budgetMs)}. Work is too heavy for this disk if the whole interval is over the budget. The axis is logarithmic.`,
+    caption: `p99 of fdatasync with its ${formatShare(probe.confidence)} confidence interval. The red line is the limit of ${formatMs(budgetMs)}. Work is too heavy for this disk if the whole interval is over the limit. The axis is logarithmic.`,
     legend: [
-      { label: 'within the budget or inconclusive', mark: 'area', colour: 'accent' },
-      { label: 'over the budget', mark: 'area', colour: 'fail' },
+      { label: 'within the limit or inconclusive', mark: 'area', colour: 'accent' },
+      { label: 'over the limit', mark: 'area', colour: 'fail' },
     ],
     description,
     height: phases.length * ROW_HEIGHT,

@@ -24,7 +24,7 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
   const spanS = spanOf(seconds);
   return withMarks(marksOf(probe), spanS, {
     title: 'Latency over time',
-    caption: `The latency that is compared with the budget, for each second. The red line is the budget of ${formatMs(budgetMs)}. The latency axis is logarithmic.`,
+    caption: `The latency that is compared with the limit, for each second. The red line is the limit of ${formatMs(budgetMs)}. The latency axis is logarithmic.`,
     legend: linesLegend(LATENCY_LINES, budgetMs),
     height: 210,
     layers: (width) => {
@@ -39,7 +39,7 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
       formatMs(one.max),
       one.switches === undefined ? '–' : formatCount(one.switches),
     ]),
-    description: `Latency over ${formatSeconds(spanS)} against a budget of ${formatMs(budgetMs)}; max ${formatMs(largest(seconds.map(({ max }) => max)))}.`,
+    description: `Latency over ${formatSeconds(spanS)} against a limit of ${formatMs(budgetMs)}; max ${formatMs(largest(seconds.map(({ max }) => max)))}.`,
   });
 }
 

@@ -23,7 +23,7 @@ export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
   const bars = [
     { name: 'A slow request', ms: slowMs, colour: COLOUR.fail },
     ...places.map((one) => ({ ...one, colour: COLOUR.accent })),
-    { name: 'Not explained by the longest', ms: Math.max(0, slowMs - longestMs), colour: COLOUR.axis },
+    { name: 'Unexplained, at most', ms: Math.max(0, slowMs - longestMs), colour: COLOUR.axis },
   ].map((bar) => ({ ...bar, time: bar.ms === undefined ? 'not measured' : formatMs(Math.min(bar.ms, slowMs)) }));
   const title = 'Where the time went';
   const data = { columns: [title, 'Time'], rows: bars.map(({ name, time }) => [name, time]) };

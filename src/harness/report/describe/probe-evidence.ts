@@ -119,7 +119,7 @@ function diskFacts(probe: Probe): Blocks {
     ['Busy before the probe', ifKnown(deviceUse?.busyShareBefore, formatShare)],
     ['Writes before the probe', ifKnown(deviceUse?.writesPerSBefore, formatRate)],
     ['Other processes that wrote', writers.join(', ')],
-    ['Highest rate within the budget', ifKnown(maxRateWithinBudgetPerS, formatRate)],
+    ['Highest rate within the limit', ifKnown(maxRateWithinBudgetPerS, formatRate)],
     ['Swap', host === undefined ? null : host.swapBytes === 0 ? 'off' : formatBytes(host.swapBytes)],
     ['Transparent huge pages', host?.transparentHugePages],
     ['CPU governor', host?.cpuGovernor],

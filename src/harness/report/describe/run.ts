@@ -1,4 +1,5 @@
 /** One run: the verdict, what to do, why, and the measurements behind it. */
+import { causeText } from '../../judge/findings/load.ts';
 import { isAside, judgementOf } from '../../judge/index.ts';
 import {
   clauseOf,
@@ -39,6 +40,7 @@ export function describeRun(run: Run, subject = run.profile.name): Blocks {
   const warnings = (run.warnings ?? []).filter(({ code }) => !['cut-short', 'no-metrics', VOLUME_FULL].includes(code));
   const { checks, notes } = limitRows(reasons);
   const [action, ...more] = isExplained(reasons, cause) ? cause.steps : [];
+  const headline = runHeadline(run);
   // A terminal shows only the text of a card.
   const asides = findings
     .filter((one) => isAside(one) && one.text !== action)
@@ -47,7 +49,7 @@ export function describeRun(run: Run, subject = run.profile.name): Blocks {
     answer({
       subject,
       verdict,
-      text: runHeadline(run),
+      text: headline,
       namesVerdict: true,
       partial: run.partial,
       second: action === undefined ? undefined : { text: `What to do: ${clauseOf(action)}` },
@@ -62,15 +64,7 @@ export function describeRun(run: Run, subject = run.profile.name): Blocks {
     cause &&
       section(
         'Why',
-        paragraph(
-          joined(
-            [
-              `${cause.cause === 'unknown' ? 'The cause is unknown' : 'The cause'}: ${cause.because}.`,
-              ...cause.evidence,
-            ],
-            ' ',
-          ),
-        ),
+        paragraph(joined([!headline.includes(cause.because) && `${causeText(cause)}.`, ...cause.evidence], ' ')),
         list(action === undefined ? cause.steps : more),
         timeSpentChart(run, reasons),
       ),
