@@ -29,6 +29,8 @@ interface ActionOptions {
   readonly target: Target;
   readonly clock: Clock;
   readonly startMs: number;
+  /** From before the load. `compact` ends there, because lists and watches of the load may still need later ones. */
+  readonly revision: number;
   readonly onEvent: (event: RunEvent) => void;
 }
 
@@ -42,10 +44,8 @@ export function runActions(options: ActionOptions): { readonly done: Promise<voi
   const until = (dueMs: number): Promise<void> => pause(clock, Math.max(0, dueMs - clock.nowMs()), stopped.signal);
   const run = async (action: Action): Promise<void> => {
     try {
-      // Lists and watches of the load may still need later revisions.
-      const revision = action.do === 'compact' ? (await control.status({})).header?.revision : undefined;
       await until(startMs + profile.warmup + action.at);
-      if (!stopped.signal.aborted) await perform({ ...action, revision: revision ?? 0 }, options, control, until);
+      if (!stopped.signal.aborted) await perform(action, options, control, until);
     } catch (error) {
       throw new OperationError(`${action.do}: ${errorMessage(error)}`);
     }
@@ -59,8 +59,8 @@ export function runActions(options: ActionOptions): { readonly done: Promise<voi
 }
 
 async function perform(
-  action: Action & { readonly revision: number },
-  { target, clock, startMs, onEvent }: ActionOptions,
+  action: Action,
+  { target, clock, startMs, revision, onEvent }: ActionOptions,
   control: ControlClient,
   until: (dueMs: number) => Promise<void>,
 ): Promise<void> {
@@ -74,7 +74,7 @@ async function perform(
   switch (action.do) {
     case 'compact':
       // The members' metrics report the event.
-      await control.compact({ revision: action.revision }).catch(unlessCompacted);
+      await control.compact({ revision }).catch(unlessCompacted);
       break;
     case 'defragment':
       await defragmentAll(target, control, clock, report);

@@ -163,9 +163,10 @@ class ProfileRun {
         ? await keysOfOtherRuns(this.control, this.options.prefix ?? DEFAULT_PREFIX, target.connection)
         : [];
     const generators = await this.prepare();
+    const status = this.profile.actions.length > 0 ? await this.control.status({}) : undefined;
     const startMs = clock.nowMs() + (this.options.remote === undefined ? START_AFTER_MS : REMOTE_START_AFTER_MS);
     this.sampler = await this.startSampler(startMs);
-    await this.drive(generators, startMs);
+    await this.drive(generators, startMs, status?.header?.revision ?? 0);
     const endMs = clock.nowMs();
     await this.stopSampling();
     const reports = await generators.finish();
@@ -257,7 +258,7 @@ class ProfileRun {
   }
 
   /** Resolves when the load is done or was stopped early. */
-  private async drive(generators: Generators, startMs: number): Promise<void> {
+  private async drive(generators: Generators, startMs: number, revision: number): Promise<void> {
     const { clock, signal } = this.options;
     const onAbort = (): void => this.stopEarly('interrupted');
     signal?.addEventListener('abort', onAbort);
@@ -267,6 +268,7 @@ class ProfileRun {
       target: this.options.target,
       clock,
       startMs,
+      revision,
       onEvent: (event) => this.sampler?.log.addEvent(event),
     });
     this.stopActions = () => actions.stop();
