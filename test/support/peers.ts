@@ -70,8 +70,7 @@ export function describeWithPeers(peers: readonly Peer[], name: string, body: ()
 }
 
 /**
- * A `describe` for tests that need etcd 3.6 or newer, given with `ETCD=path`. Debian's is older, so they are skipped without it,
- * also in CI.
+ * A `describe` for tests that need etcd 3.6 or newer, given with `ETCD=path`. Debian's is older, so they are skipped without it.
  */
 export function describeWithNewEtcd(name: string, body: () => void): void {
   const path = findPeer('etcd');

@@ -99,9 +99,16 @@ function compareMetrics(
       bounds: [...family.bounds],
       labels: [...family.labels].sort(),
     });
-    expect({ name, ...plain(own) }).toEqual({ name, ...plain(known!) });
+    const bounds = new Set([...own.bounds].filter((bound) => bound !== ADDED_BOUNDS[name]));
+    expect({ name, ...plain({ ...own, bounds }) }).toEqual({ name, ...plain(known!) });
   }
 }
+
+/** The bundled server has one more bucket at each of etcd's limits, so that a run can tell on which side a p99 is. */
+const ADDED_BOUNDS: Record<string, string> = {
+  etcd_disk_wal_fsync_duration_seconds: '0.01',
+  etcd_disk_backend_commit_duration_seconds: '0.025',
+};
 
 describeWithNewEtcd('compared with a real etcd', () => {
   let bench: Workbench;

@@ -48,7 +48,7 @@ describeWithPeers(['etcdctl'], 'a cluster whose network is cut', () => {
       const found = await Promise.all(ALL.map(async (i) => (await ctl(i, 'endpoint', 'hashkv')).stdout.split(', ')[1]));
       return new Set(found).size === 1 && found;
     });
-    expect(hashes[0]).toMatch(/^\d+\n$/);
+    expect(hashes[0]).toMatch(/^\d+\n?$/);
     for (const i of ALL) expect((await ctl(i, 'get', 'key', '--consistency=s')).stdout).toBe('key\nafter\n');
   });
 
@@ -79,6 +79,7 @@ describeWithPeers(['etcdctl'], 'a cluster whose network is cut', () => {
 
   async function leads(i: number): Promise<boolean> {
     const { stdout } = await ctl(i, 'endpoint', 'status');
-    return stdout.split(', ')[4] === 'true';
+    // Which column it is depends on the version of etcdctl. The one for learners follows it.
+    return stdout.includes(', true, false,');
   }
 });
