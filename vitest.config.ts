@@ -29,6 +29,14 @@ const LONG = [
   'test/simulation/simulation.test.ts',
 ];
 
+/** The long tests with `vi.mock`. Each needs a process of its own. */
+const MOCKING = [
+  'test/harness/cli/disk-verdict.long.test.ts',
+  'test/harness/distributions/commands.long.test.ts',
+  'test/harness/gate/gate-verdicts.long.test.ts',
+  'test/harness/judge/worst-evidence.long.test.ts',
+];
+
 /** These install the last commit, so they need git and the npm registry. */
 const INSTALL = ['test/install/**/*.test.ts'];
 
@@ -39,12 +47,20 @@ function pureTests(): string[] {
   return include.map((pattern) => pattern.replace('./', 'test/').replace('*.ts', '*.test.ts'));
 }
 
-/** The files of each `--mode`. Without one, Vitest can run any file. */
-const MODES: Record<string, { include?: string[]; exclude?: string[] }> = {
-  fast: { include: pureTests(), exclude: LONG },
-  short: { exclude: [...LONG, ...INSTALL] },
-  long: { include: LONG },
-  install: { include: INSTALL },
+const ALL = ['test/**/*.test.ts'];
+
+/**
+ * The files of each `--mode`. Without one, Vitest can run any file. Loading the modules anew takes seconds for each file, so most
+ * share their processes, and restore what they change there.
+ */
+const MODES: Record<string, { name: string; include: string[]; exclude?: string[]; isolate?: boolean }[]> = {
+  fast: [{ name: 'fast', include: pureTests(), exclude: LONG, isolate: false }],
+  short: [{ name: 'short', include: ALL, exclude: [...LONG, ...INSTALL], isolate: false }],
+  long: [
+    { name: 'isolated', include: MOCKING },
+    { name: 'long', include: LONG, exclude: MOCKING, isolate: false },
+  ],
+  install: [{ name: 'install', include: INSTALL }],
 };
 
 const WORKERS: Record<string, number> = {
@@ -56,23 +72,23 @@ const WORKERS: Record<string, number> = {
 
 export default defineConfig(({ mode }) => ({
   test: {
-    include: ['test/**/*.test.ts'],
-    ...MODES[mode],
     reporters: ['default', './test/support/skipped-reporter.ts'],
     globalSetup: ['test/support/temporary-directory.ts'],
-    setupFiles: ['test/support/property-seed.ts'],
-    // Ends a test that hangs, but not one that is slow on a busy machine.
-    testTimeout: 300_000,
-    // Installing and building takes minutes.
-    hookTimeout: mode === 'install' ? 900_000 : 300_000,
-    // Starting and warming up a member can take a minute on a busy machine. A test sets no shorter limit of its own.
-    expect: { poll: { timeout: 200_000 } },
-    // Node.js would read these certificates at each of a thousand starts. Only an installation needs them, for the registry.
-    env: mode === 'short' || mode === 'long' ? { NODE_EXTRA_CA_CERTS: '' } : {},
-    pool: 'forks',
-    // Loading the modules anew for each file would take half of the time. So a test restores what it changes in its process, and a
-    // file with `vi.mock` belongs to the long tests.
-    isolate: mode !== 'fast' && mode !== 'short',
     maxWorkers: WORKERS[mode] ?? 2,
+    projects: (MODES[mode] ?? [{ name: 'any', include: ALL }]).map((files) => ({
+      test: {
+        ...files,
+        setupFiles: ['test/support/property-seed.ts'],
+        // Ends a test that hangs, but not one that is slow on a busy machine.
+        testTimeout: 300_000,
+        // Installing and building takes minutes.
+        hookTimeout: mode === 'install' ? 900_000 : 300_000,
+        // Starting and warming up a member can take a minute on a busy machine. A test sets no shorter limit of its own.
+        expect: { poll: { timeout: 200_000 } },
+        // Node.js would read these certificates at each of a thousand starts. Only an installation needs them, for the registry.
+        env: mode === 'short' || mode === 'long' ? { NODE_EXTRA_CA_CERTS: '' } : {},
+        pool: 'forks',
+      },
+    })),
   },
 }));

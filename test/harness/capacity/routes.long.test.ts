@@ -9,8 +9,10 @@ import { serializeRun, type Run } from '../../../src/harness/results/run/index.t
 import { loadProfile } from '../../../src/harness/runner/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildRun } from '../../support/run-builder.ts';
-import { fileSaver, planned } from './planned.ts';
+import { fileSaver, planned as plannedForAnyDisk } from './planned.ts';
 
+/** Sizing the whole catalogue would take most of the time. */
+const planned = (...args: string[]): Promise<Plan> => plannedForAnyDisk(...args, '--disk=gp3');
 const save = fileSaver();
 const sizes = fc
   .tuple(fc.integer({ min: 10, max: 5000 }), fc.integer({ min: 10, max: 100 }))
@@ -92,7 +94,7 @@ it('not by a run that holds neither its objects nor a known profile', async () =
 
 it('more nodes, pods, objects or months never need less', async () => {
   const needs = async ({ secrets, ...flags }: Record<string, number>): Promise<number[]> => {
-    const { order, ...plan } = await planned(...flagsOf({ ...flags, object: `secrets=${secrets}:3kB`, disk: 'gp3' }));
+    const { order, ...plan } = await planned(...flagsOf({ ...flags, object: `secrets=${secrets}:3kB` }));
     expect(plan.quotaBytes.value).toBeGreaterThan(order.databaseBytes.value);
     const estimates = [plan.databaseBytes, plan.memoryBytes, plan.quotaBytes].map(({ value }) => value);
     return [...estimates, plan.machineMemoryBytes, plan.diskSizeBytes, order.cpus, order.iops, order.mibPerS];
