@@ -28,6 +28,7 @@ const FOLDERS = [
   'src/harness/profiles/',
   'src/harness/results/',
   'src/harness/judge/',
+  'src/harness/report/wording/',
   'src/harness/host/',
   'src/harness/cluster/',
   'src/harness/backup/',

@@ -1,6 +1,6 @@
 /** The public API, which docs/api.md describes. What is exported here must work in every later release. */
 /// <reference types="node" preserve="true" />
-import type { Diagnosis } from './judge/diagnosis/schema.ts';
+import type { Diagnosis } from './results/diagnosis/schema.ts';
 import { UsageError } from '../common/base/errors.ts';
 import { planSettingsText } from './capacity/index.ts';
 import { SETTING_FORMATS, worstProbe, type SettingFormat } from './judge/index.ts';

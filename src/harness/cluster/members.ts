@@ -5,7 +5,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { localUrl } from '../host/etcd-settings.ts';
 import { volumeFacts, type Tree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
-import type { MemberInfo } from '../judge/diagnosis/schema.ts';
+import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { type ControlClient, type ControlOptions, withControl } from './control/index.ts';
 import { leaderlessMembers } from './leaderless.ts';
 import type { StoredMember } from './stored-members.ts';

@@ -1,7 +1,7 @@
 /** What a member's metrics show between two readings, as a timeline holds it. */
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 import { changeBetween, type Reading } from '../cluster/metrics/readings.ts';
-import type { MemberSample } from '../judge/diagnosis/timeline.ts';
+import type { MemberSample } from '../results/diagnosis/timeline.ts';
 
 export function sampleBetween(before: Reading, after: Reading): Omit<MemberSample, 'member' | 't' | 'answerMs'> {
   const change = changeBetween(before, after);

@@ -9,8 +9,8 @@ import { countKinds, sampleObjectBytes, type Kind } from '../cluster/kinds.ts';
 import { findKubernetesPrefix } from '../cluster/key-prefix.ts';
 import { urlOf } from '../cluster/members.ts';
 import { hostTree, volumeFacts } from '../host/index.ts';
-import type { ClusterFacts, EndpointFacts, ObjectKind } from '../judge/diagnosis/facts.ts';
-import type { MemberInfo } from '../judge/diagnosis/schema.ts';
+import type { ClusterFacts, EndpointFacts, ObjectKind } from '../results/diagnosis/facts.ts';
+import type { MemberInfo } from '../results/diagnosis/schema.ts';
 
 /** A check that takes longer is left out: the cluster may be in trouble. */
 const TIMEOUT_MS = 5_000;

@@ -10,8 +10,8 @@ import { cutText, damagedText, StrictReader } from '../cluster/metrics/strict-re
 import type { NamedSample } from '../cluster/metrics/text.ts';
 import { otherToolText } from '../probe/index.ts';
 import type { Buckets } from '../results/run/buckets.ts';
-import type { MemberSample, Timeline } from '../judge/diagnosis/timeline.ts';
-import type { MemberInfo } from '../judge/diagnosis/schema.ts';
+import type { MemberSample, Timeline } from '../results/diagnosis/timeline.ts';
+import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { countOf } from '../results/run/index.ts';
 import { sampleBetween } from './changes.ts';
 import { filesAt, linesOf } from './lines.ts';

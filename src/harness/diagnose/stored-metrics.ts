@@ -2,8 +2,8 @@
 import { definedOf } from '../../common/base/defined.ts';
 import type { History, MemberHistory } from '../cluster/metrics/history.ts';
 import { median } from '../judge/diagnosis/case.ts';
-import type { MemberEvent } from '../judge/diagnosis/events.ts';
-import type { Gap, MemberSample, Timeline } from '../judge/diagnosis/timeline.ts';
+import type { MemberEvent } from '../results/diagnosis/events.ts';
+import type { Gap, MemberSample, Timeline } from '../results/diagnosis/timeline.ts';
 import { formatSeconds } from '../results/run/index.ts';
 import { unseenPeers } from '../judge/diagnosis/without-cause.ts';
 import { sampleBetween } from './changes.ts';

@@ -14,8 +14,8 @@ import { hostTree, type Tree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import { formatMs } from '../results/run/index.ts';
 import { processWatch, watchMachine } from '../host/machine.ts';
-import { READ_TIMEOUT_MS, type MemberSample, type Timeline } from '../judge/diagnosis/timeline.ts';
-import type { MemberInfo } from '../judge/diagnosis/schema.ts';
+import { READ_TIMEOUT_MS, type MemberSample, type Timeline } from '../results/diagnosis/timeline.ts';
+import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { sampleBetween } from './changes.ts';
 
 const INTERVAL_MS = 1_000;

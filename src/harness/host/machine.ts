@@ -3,8 +3,8 @@ import type { Clock } from '../../common/base/clock.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 import { countersBetween, diskCounters, otherWriters, processWrites, type Tree } from './index.ts';
 import { isStopped, processCounters, processGrowth } from './processes.ts';
-import type { MachineSample, MemberSample } from '../judge/diagnosis/timeline.ts';
-import type { MemberInfo } from '../judge/diagnosis/schema.ts';
+import type { MachineSample, MemberSample } from '../results/diagnosis/timeline.ts';
+import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { shareOfTime } from '../results/stats/index.ts';
 
 const INTERVAL_MS = 1_000;

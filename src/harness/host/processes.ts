@@ -78,9 +78,28 @@ export function processCounters(tree: Tree, pid: number, counted: CountedThreads
 
 /** Of a process and its children, because a script can stand for a member's binary. */
 export function familyCounters(tree: Tree, pid: number): ProcessCounters {
-  const pids = tree.text(`/proc/${pid}/task/${pid}/children`)?.match(/\d+/g) ?? [];
-  const children = pids.map((child) => familyCounters(tree, Number(child)));
+  const children = childPids(tree, pid).map((child) => familyCounters(tree, child));
   return mapDefined(processCounters(tree, pid), (own, name) => sumIfKnown([own, ...children.map((one) => one[name])]));
+}
+
+function childPids(tree: Tree, pid: number): number[] {
+  return (tree.text(`/proc/${pid}/task/${pid}/children`)?.match(/\d+/g) ?? []).map(Number);
+}
+
+/** Returns a counter of the CPU seconds that this machine gives to programs other than `ownPids` and their descendants. */
+export function otherProgramsCpu(tree: Tree, ownPids: () => readonly number[]): () => number {
+  // The time of a process that has ended stays in the total of the machine.
+  const ownS = new Map<number, number>();
+  const read = (pid: number): void => {
+    ownS.set(pid, processFigures(tree, pid)?.cpuSeconds ?? ownS.get(pid) ?? 0);
+    childPids(tree, pid).forEach(read);
+  };
+  return () => {
+    ownPids().forEach(read);
+    // User, nice and system time. Interrupts are mostly the network and the disk at work for the members.
+    const ticks = /^cpu +(\d+) (\d+) (\d+)/.exec(tree.text('/proc/stat') ?? '')?.slice(1) ?? [];
+    return sum(ticks, Number) / TICKS_PER_SECOND - sum([...ownS.values()]);
+  };
 }
 
 /** A counter that fell is left out: a thread has ended, or it is another process. */
@@ -108,8 +127,12 @@ interface Member {
 }
 
 /** Counters of CPU time denied to a member: while it was stopped, and while its threads waited for a CPU. */
-export interface DeniedCpu extends Pick<ProcessCounters, 'waits' | 'throttledS'> {
+export interface DeniedCpu extends Pick<ProcessCounters, 'waits' | 'throttledS' | 'cpuMs' | 'majorFaults'> {
+  /** By a signal, or with its machine. `stolenSeconds` is the part of the latter. */
   readonly stoppedSeconds: number;
+  readonly stolenSeconds?: number;
+  /** The CPU time of all programs of this machine but etcdmark and the members. */
+  readonly otherCpuSeconds?: number;
   readonly runQueueSeconds: number;
 }
 
@@ -123,6 +146,7 @@ interface DeniedCpuWatch {
 export function watchDeniedCpu(members: readonly Member[], clock: Clock, counted: CountedThreads): DeniedCpuWatch {
   const tree = hostTree();
   const stoppedMs = new Map(members.map(({ name }) => [name, 0]));
+  const otherCpuSeconds = otherProgramsCpu(tree, () => [process.pid, ...members.flatMap(({ pid }) => pid ?? [])]);
   let lastMs = clock.nowMs();
   let timer = clock.after(STOP_CHECK_MS, check);
   function check(): void {
@@ -135,10 +159,17 @@ export function watchDeniedCpu(members: readonly Member[], clock: Clock, counted
   }
   return {
     of: ({ name, pid }) => {
-      const { waitedS, waits, throttledS } = pid === undefined ? {} : processCounters(tree, pid, counted);
+      const counters = pid === undefined ? {} : processCounters(tree, pid, counted);
+      const { waitedS, waits, throttledS, cpuMs, majorFaults } = counters;
       if (waitedS === undefined) return undefined;
-      const stoppedSeconds = stoppedMs.get(name)! / 1_000 + stolenSeconds(tree);
-      return { stoppedSeconds, runQueueSeconds: waitedS, ...definedOf({ waits, throttledS }) };
+      const stolenS = stolenSeconds(tree);
+      return {
+        stoppedSeconds: stoppedMs.get(name)! / 1_000 + stolenS,
+        stolenSeconds: stolenS,
+        otherCpuSeconds: otherCpuSeconds(),
+        runQueueSeconds: waitedS,
+        ...definedOf({ waits, throttledS, cpuMs, majorFaults }),
+      };
     },
     stop: () => timer.cancel(),
   };

@@ -1,7 +1,7 @@
 /** The documents that `--json` prints. Those that one folder measures are declared there. */
 import type { z } from 'zod';
 import { PlanSchema } from '../capacity/document.ts';
-import { CauseChangeSchema, DiagnosisSchema } from '../judge/diagnosis/schema.ts';
+import { CauseChangeSchema, DiagnosisSchema } from '../results/diagnosis/schema.ts';
 import {
   ComparisonSchema,
   GateSchema,

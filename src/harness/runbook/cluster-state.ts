@@ -14,7 +14,7 @@ import { membersInDirectory, type StoredMember } from '../cluster/stored-members
 import { DISTRIBUTIONS, distributionOf, type DistributionId } from '../host/distributions.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt, localInstallations, type Installation } from '../host/installation.ts';
-import { READ_TIMEOUT_MS } from '../judge/diagnosis/timeline.ts';
+import { READ_TIMEOUT_MS } from '../results/diagnosis/timeline.ts';
 
 export interface Directories {
   readonly dataDirectory: string;

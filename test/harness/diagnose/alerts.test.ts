@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { alerts, rulesText } from '../../../src/harness/diagnose/alerts.ts';
 import { addBuckets, type Buckets } from '../../../src/harness/results/run/buckets.ts';
-import type { MemberSample, Timeline } from '../../../src/harness/judge/diagnosis/timeline.ts';
+import type { MemberSample, Timeline } from '../../../src/harness/results/diagnosis/timeline.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 import { durations, recordings } from '../judge/diagnosis/support.ts';

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Diagnosis } from '../../../src/harness/judge/diagnosis/schema.ts';
+import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts';
 import { callTask } from '../../../src/harness/tasks/call.ts';
 import { DIAGNOSE_OPTIONS, diagnoseTask } from '../../../src/harness/tasks/diagnose.ts';
 

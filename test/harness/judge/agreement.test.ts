@@ -7,7 +7,7 @@ import { hostTree } from '../../../src/harness/host/index.ts';
 import { findCause } from '../../../src/harness/judge/diagnosis/cause.ts';
 import { verdictOf } from '../../../src/harness/judge/diagnosis/document.ts';
 import { checksOf } from '../../../src/harness/judge/diagnosis/checks.ts';
-import type { MemberSample } from '../../../src/harness/judge/diagnosis/timeline.ts';
+import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
 import {
   adviceForAll,
   decisionOf,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
-import type { Diagnosis } from '../../../src/harness/judge/diagnosis/schema.ts';
+import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { withSlowVolume } from '../../bench/support/slow-volume.mjs';
 import { runCli } from '../../support/cli.ts';

@@ -1,6 +1,6 @@
 /** What all logs together have shown so far. */
 import type { Period } from '../../cluster/metrics/history.ts';
-import type { Happening } from '../../judge/diagnosis/events.ts';
+import type { Happening } from '../../results/diagnosis/events.ts';
 import type { Entry } from './formats.ts';
 import { identityOf } from './messages.ts';
 import { SeenLines } from './seen-lines.ts';

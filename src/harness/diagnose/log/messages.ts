@@ -2,7 +2,7 @@
 import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import { distributionOf, type DistributionId } from '../../host/distributions.ts';
 import { refusalOf } from '../../judge/diagnosis/causes/start.ts';
-import type { EventKind, Happening } from '../../judge/diagnosis/events.ts';
+import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
 import { textOf } from './fields.ts';
 import type { Entry } from './formats.ts';
 

@@ -1,5 +1,5 @@
 /** Finds etcd in one file, or in one section of a file, and passes on its lines and what others report of it. */
-import type { EventKind, Happening } from '../../judge/diagnosis/events.ts';
+import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
 import { authorOf } from './authors.ts';
 import { UNDATED_MS, type Collection, type Line } from './collection.ts';
 import { textOf } from './fields.ts';

@@ -1,5 +1,5 @@
 /** What other programs say about etcd. Source: the logs and the code of k3s, RKE2, k0s, systemd and Kubernetes. */
-import type { EventKind, Happening } from '../../judge/diagnosis/events.ts';
+import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
 import { textOf } from './fields.ts';
 import type { Entry } from './formats.ts';
 import { endOf } from './messages.ts';

@@ -1,5 +1,5 @@
 /** Recognizes the lines that a log has twice, or that a copy of it repeats, in bounded memory. */
-import type { EventKind } from '../../judge/diagnosis/events.ts';
+import type { EventKind } from '../../results/diagnosis/events.ts';
 import type { Entry } from './formats.ts';
 
 interface Span {

@@ -1,5 +1,5 @@
 /** Counts the happenings of a log of any length in bounded memory. */
-import type { EventKind, Happening } from '../../judge/diagnosis/events.ts';
+import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
 
 export interface Counted {
   /** Which member logged it. */

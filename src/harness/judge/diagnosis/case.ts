@@ -5,9 +5,9 @@ import { sum } from '../../results/stats/index.ts';
 import type { Rule } from '../rule.ts';
 import type { Thresholds } from '../thresholds.ts';
 import { addBuckets, longestMs, type Buckets } from '../../results/run/buckets.ts';
-import { ofKind, type MemberEvent } from './events.ts';
-import type { MemberSample, Timeline } from './timeline.ts';
-import type { Answer, MemberInfo } from './schema.ts';
+import { ofKind, type MemberEvent } from '../../results/diagnosis/events.ts';
+import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
+import type { Answer, MemberInfo } from '../../results/diagnosis/schema.ts';
 
 export interface Found extends Answer {
   /** `text` continues a sentence such as "Not the disk: ", which depends on all that was found. */

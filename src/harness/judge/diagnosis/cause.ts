@@ -9,7 +9,7 @@ import { sum } from '../../results/stats/index.ts';
 import { applyRules } from '../rule.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { caseOf, type Case, type CauseRule, type Found } from './case.ts';
-import type { Answer, Cause } from './schema.ts';
+import type { Answer, Cause } from '../../results/diagnosis/schema.ts';
 import { absentMember, endedMember, memberWasDown, restartedMember, stoppedMember } from './causes/absence.ts';
 import { floodingClient, largeReads, slowLogins, slowWatcher } from './causes/clients.ts';
 import { busyMachine, crawlingMember, starvedMember } from './causes/cpu.ts';
@@ -23,9 +23,9 @@ import { nearQuota, noSpace, wasFull } from './causes/quota.ts';
 import { earlierFailedStart, failedStart } from './causes/start.ts';
 import { shortTimeouts } from './causes/timeouts.ts';
 import { episodesOf } from './episodes.ts';
-import { totalOf, TROUBLES } from './events.ts';
+import { totalOf, TROUBLES } from '../../results/diagnosis/events.ts';
 import { allDisksPassed, memberDisks } from './member-disk.ts';
-import type { Timeline } from './timeline.ts';
+import type { Timeline } from '../../results/diagnosis/timeline.ts';
 import { unexplainedCounts, withoutCause } from './without-cause.ts';
 
 /** These are the answer whatever else happened. */

@@ -3,13 +3,13 @@ import { applyRules } from '../rule.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { caseOf } from './case.ts';
 import type { CheckRule } from './checks/check.ts';
-import type { Check } from './schema.ts';
+import type { Check } from '../../results/diagnosis/schema.ts';
 import { compaction, fragmentation, growth, objects, quota } from './checks/database.ts';
 import { clocks, diskSpeed, hugePages, schedulers, swap } from './checks/machines.ts';
 import { electionTimeout, followerLag, leaderChanges, memberCount, versions } from './checks/members.ts';
 import { certificates, encryption, openPort, plainHttp } from './checks/security.ts';
-import type { ClusterFacts } from './facts.ts';
-import type { Timeline } from './timeline.ts';
+import type { ClusterFacts } from '../../results/diagnosis/facts.ts';
+import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 const RULES: readonly CheckRule[] = [
   memberCount,

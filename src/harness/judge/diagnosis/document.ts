@@ -4,15 +4,15 @@ import { definedOf } from '../../../common/base/defined.ts';
 import type { Thresholds } from '../thresholds.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { caseOf, isWatched, quotaShare, type Case, type Observed } from './case.ts';
-import type { Cause, Diagnosis, DiagnosisSeries, MemberFigures } from './schema.ts';
+import type { Cause, Diagnosis, DiagnosisSeries, MemberFigures } from '../../results/diagnosis/schema.ts';
 import { findCause } from './cause.ts';
 import { checksOf } from './checks.ts';
 import { longestMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import type { ClusterFacts } from './facts.ts';
+import type { ClusterFacts } from '../../results/diagnosis/facts.ts';
 import { incidentOf } from './incident.ts';
 import { eventEvidence, summarizeLogs } from './log-summary.ts';
 import { mergeTimelines } from './merge.ts';
-import type { Timeline } from './timeline.ts';
+import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 type About = Pick<Diagnosis, 'partial' | 'command' | 'environment'>;
 

@@ -1,5 +1,5 @@
 /** Cuts a long timeline into pieces, because ten bad minutes vanish in the percentiles of a night. */
-import type { Timeline } from './timeline.ts';
+import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 /** The time over which etcd's own alerts take their rates. */
 const EPISODE_S = 300;

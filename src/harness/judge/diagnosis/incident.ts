@@ -2,8 +2,8 @@
 import type { Case, Observed } from './case.ts';
 import { pausesOf } from './causes/pause.ts';
 import { longestMs } from '../../results/run/buckets.ts';
-import { ofKind, type EventKind } from './events.ts';
-import { type Incident, MARK_KINDS, type Mark, type MarkKind } from './schema.ts';
+import { ofKind, type EventKind } from '../../results/diagnosis/events.ts';
+import { type Incident, MARK_KINDS, type Mark, type MarkKind } from '../../results/diagnosis/schema.ts';
 
 const EVENTS: Readonly<Record<MarkKind, readonly EventKind[]>> = {
   still: ['down', 'no-answer', 'restart', 'crash', 'stopped', 'back-off', 'failed-start', 'exit', 'unit-restart'],

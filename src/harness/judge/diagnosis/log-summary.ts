@@ -4,9 +4,9 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { countOf, formatMs } from '../../results/run/index.ts';
 import type { Case } from './case.ts';
 import { atText, clockText } from './causes/phrases.ts';
-import { longestOf, ofKind, totalOf, TROUBLES, type TroubleKind } from './events.ts';
-import type { Timeline } from './timeline.ts';
-import type { LogSummary } from './schema.ts';
+import { longestOf, ofKind, totalOf, TROUBLES, type TroubleKind } from '../../results/diagnosis/events.ts';
+import type { Timeline } from '../../results/diagnosis/timeline.ts';
+import type { LogSummary } from '../../results/diagnosis/schema.ts';
 
 /** `logs` is the part of the case that came from logs. */
 export function summarizeLogs(logs: Timeline, { events }: Case): LogSummary {

@@ -17,8 +17,8 @@ import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import type { Case, Observed } from './case.ts';
 import { PAUSE_MS } from './causes/absence.ts';
 import { atText } from './causes/phrases.ts';
-import type { MemberSample } from './timeline.ts';
-import { isNear, longestOf, type MemberEvent, ofKind, totalOf } from './events.ts';
+import type { MemberSample } from '../../results/diagnosis/timeline.ts';
+import { isNear, longestOf, type MemberEvent, ofKind, totalOf } from '../../results/diagnosis/events.ts';
 
 export interface MemberDisk {
   readonly member: Observed;

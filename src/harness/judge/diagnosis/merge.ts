@@ -2,8 +2,8 @@
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import { sum } from '../../results/stats/index.ts';
 import { withoutPlanned } from './planned.ts';
-import type { Timeline } from './timeline.ts';
-import type { MemberInfo } from './schema.ts';
+import type { Timeline } from '../../results/diagnosis/timeline.ts';
+import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 
 /** A member keeps the name that it has in the first of them. */
 export function mergeTimelines(parts: readonly Timeline[]): Timeline {

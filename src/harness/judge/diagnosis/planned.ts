@@ -1,7 +1,7 @@
 /** Tells trouble from what every start, orderly stop and transfer of leadership brings with it. */
-import { groupedBy, isNear, ofKind, type EventKind, type MemberEvent } from './events.ts';
+import { groupedBy, isNear, ofKind, type EventKind, type MemberEvent } from '../../results/diagnosis/events.ts';
 import { RESTART_S, unfinishedStarts, unloggedStarts, unplannedStops } from './stops.ts';
-import type { Timeline } from './timeline.ts';
+import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 /** etcd waits this long for a transfer of leadership, and for requests at a stop: its request timeout with default flags. */
 const HANDOVER_S = 7;

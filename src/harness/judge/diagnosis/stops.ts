@@ -1,7 +1,7 @@
 /** Tells a planned restart from a restart loop and from a member that stays down. */
 import { sum } from '../../results/stats/index.ts';
-import { groupedBy, ofKind, type MemberEvent } from './events.ts';
-import type { Timeline } from './timeline.ts';
+import { groupedBy, ofKind, type MemberEvent } from '../../results/diagnosis/events.ts';
+import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 /** Assumed: a planned restart, even of the machine, is over after this time. */
 export const RESTART_S = 600;

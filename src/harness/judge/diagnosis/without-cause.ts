@@ -2,16 +2,16 @@
 import { countOf, formatMs } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import { earlierChanges, isWatched, median, type Case } from './case.ts';
-import type { Answer } from './schema.ts';
+import type { Answer } from '../../results/diagnosis/schema.ts';
 import { isHeard, PAUSE_MS, silentS } from './causes/absence.ts';
 import { LEAST_READS } from './causes/network.ts';
 import { atText, namesText, quoteText, spanText, syncText, timesText } from './causes/phrases.ts';
 import { quantileUnderMs } from '../../results/run/buckets.ts';
-import { longestOf, ofKind, totalOf, TROUBLES, type TroubleKind } from './events.ts';
+import { longestOf, ofKind, totalOf, TROUBLES, type TroubleKind } from '../../results/diagnosis/events.ts';
 import { commitWarning } from './member-disk.ts';
 import { slowCallsOf } from './slow-calls.ts';
 import { lastStop } from './stops.ts';
-import type { MemberSample } from './timeline.ts';
+import type { MemberSample } from '../../results/diagnosis/timeline.ts';
 
 type Doubt = Pick<Answer, 'text' | 'steps'> & Partial<Pick<Answer, 'evidence'>>;
 

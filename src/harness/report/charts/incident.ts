@@ -1,4 +1,4 @@
-import { type Diagnosis, type Incident, MARK_KINDS, type MarkKind } from '../../judge/diagnosis/schema.ts';
+import { type Diagnosis, type Incident, MARK_KINDS, type MarkKind } from '../../results/diagnosis/schema.ts';
 import { clockText } from '../../judge/diagnosis/causes/phrases.ts';
 import { countOf, formatMs } from '../../results/run/index.ts';
 import { type Chart, COLOUR, type ColourName, type WidthName } from './draw.ts';

@@ -1,4 +1,4 @@
-import type { Diagnosis } from '../../judge/diagnosis/schema.ts';
+import type { Diagnosis } from '../../results/diagnosis/schema.ts';
 import { clockText } from '../../judge/diagnosis/causes/phrases.ts';
 import { formatMs } from '../../results/run/index.ts';
 import { latencyLines, linesLegend } from './axes.ts';

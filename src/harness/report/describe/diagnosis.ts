@@ -1,6 +1,6 @@
 /** Why a cluster is slow: the cause, what to do, the evidence and the checks. */
 import { isWatched } from '../../judge/diagnosis/case.ts';
-import type { Check, Diagnosis } from '../../judge/diagnosis/schema.ts';
+import type { Check, Diagnosis } from '../../results/diagnosis/schema.ts';
 import { OBJECTS } from '../../judge/diagnosis/checks/database.ts';
 import { countOf, formatBytes, formatMs, formatSeconds, formatShare, VERDICTS } from '../../results/run/index.ts';
 import {

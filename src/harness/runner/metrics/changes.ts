@@ -68,16 +68,25 @@ export function sampleBetween(
   for (const name of ['walFsync', 'backendCommit', 'apply', 'range', 'peerRtt'] as const) {
     addDurations(metrics, name, change);
   }
-  return { t, member: after.member, metrics: { ...metrics, ...deniedCpu(before, after, processors) } };
+  return { t, member: after.member, metrics: { ...metrics, ...deniedCpu(before, after) } };
 }
 
 /** Empty if unknown, for example because the member was restarted in between. */
-function deniedCpu(before: Reading, after: Reading, processors = 1): Record<string, number> {
+function deniedCpu(before: Reading, after: Reading): Record<string, number> {
   const [then, now, seconds] = [before.denied, after.denied, (after.atMs - before.atMs) / 1_000];
   if (then === undefined || now === undefined || now.runQueueSeconds < then.runQueueSeconds || seconds <= 0) return {};
   const growth = (name: keyof typeof now): number => Math.max(0, (now[name] ?? 0) - (then[name] ?? 0));
+  const [ranS, queuedS] = [growth('cpuMs') / 1_000, growth('runQueueSeconds')];
+  // Several threads can wait at once, so their waits are shared among the CPUs that the member wanted, not those of the machine.
+  const wantedCpus = Math.max(1, (ranS + queuedS) / seconds);
+  // A throttled thread is also in the run queue for a part of that time.
+  const deniedS = growth('stoppedSeconds') + Math.max(growth('throttledS'), queuedS / wantedCpus);
   return {
-    cpuDeniedPercent: 100 * shareOfTime(growth('stoppedSeconds') + growth('runQueueSeconds') / processors, seconds),
+    cpuDeniedPercent: 100 * shareOfTime(deniedS, seconds),
+    cpuStolenPercent: 100 * shareOfTime(growth('stolenSeconds'), seconds),
+    usedCpus: ranS / seconds,
+    otherProgramsCpus: growth('otherCpuSeconds') / seconds,
+    majorFaultsPerS: growth('majorFaults') / seconds,
     cpuStoppedPercent: 100 * shareOfTime(growth('stoppedSeconds'), seconds),
     cpuThrottledPercent: 100 * shareOfTime(growth('throttledS'), seconds),
     cpuWaitMeanMs: (1_000 * growth('runQueueSeconds')) / Math.max(1, growth('waits')),

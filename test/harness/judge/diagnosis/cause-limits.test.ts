@@ -1,7 +1,7 @@
 /** Each cause on both sides of its limits. */
 import { describe, expect, it } from 'vitest';
 import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
-import type { MemberSample, Timeline } from '../../../../src/harness/judge/diagnosis/timeline.ts';
+import type { MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';
 import { event, type Figures, logs, MEMBERS, watch } from './short-watch.ts';
 import { durations, MIB, UNDECIDED_SYNCS } from './support.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
-import type { MemberSample, Timeline } from '../../../../src/harness/judge/diagnosis/timeline.ts';
+import type { MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { durations, MIB, recordings, timeline } from './support.ts';
 
 const local = { pid: 7, disks: ['sda'], dataDirectory: '/var/lib/etcd' };

@@ -1,8 +1,8 @@
 /** Each check on both sides of its limits. */
 import { expect, it } from 'vitest';
 import { checksOf } from '../../../../src/harness/judge/diagnosis/checks.ts';
-import type { ClusterFacts, EndpointFacts } from '../../../../src/harness/judge/diagnosis/facts.ts';
-import type { Timeline } from '../../../../src/harness/judge/diagnosis/timeline.ts';
+import type { ClusterFacts, EndpointFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
+import type { Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { event, type Figures, logs, MEMBERS, watch } from './short-watch.ts';
 import { MIB } from './support.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { checksOf } from '../../../../src/harness/judge/diagnosis/checks.ts';
-import type { ClusterFacts } from '../../../../src/harness/judge/diagnosis/facts.ts';
+import type { ClusterFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
 import { durations, MIB, timeline } from './support.ts';
 
 const DAY_MS = 86_400_000;

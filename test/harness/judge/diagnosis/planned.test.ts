@@ -1,7 +1,7 @@
 /** What a planned stop, start or transfer excuses, and for how long. */
 import { expect, it } from 'vitest';
 import { episodesOf } from '../../../../src/harness/judge/diagnosis/episodes.ts';
-import type { EventKind, MemberEvent } from '../../../../src/harness/judge/diagnosis/events.ts';
+import type { EventKind, MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
 import { withoutPlanned } from '../../../../src/harness/judge/diagnosis/planned.ts';
 import { event, logs } from './short-watch.ts';
 

@@ -1,8 +1,8 @@
 /** Timelines that are small enough for a test to build hundreds. They start at the time 0 of 1970. */
-import type { EventKind, MemberEvent } from '../../../../src/harness/judge/diagnosis/events.ts';
-import type { MachineSample } from '../../../../src/harness/judge/diagnosis/timeline.ts';
-import type { MemberInfo } from '../../../../src/harness/judge/diagnosis/schema.ts';
-import type { MemberSample, Timeline } from '../../../../src/harness/judge/diagnosis/timeline.ts';
+import type { EventKind, MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
+import type { MachineSample } from '../../../../src/harness/results/diagnosis/timeline.ts';
+import type { MemberInfo } from '../../../../src/harness/results/diagnosis/schema.ts';
+import type { MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { durations } from './support.ts';
 
 export const MEMBERS: readonly MemberInfo[] = ['m1', 'm2', 'm3'].map((name, i) => ({

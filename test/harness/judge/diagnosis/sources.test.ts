@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { caseOf } from '../../../../src/harness/judge/diagnosis/case.ts';
 import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
-import type { MemberEvent } from '../../../../src/harness/judge/diagnosis/events.ts';
+import type { MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
 import { incidentOf } from '../../../../src/harness/judge/diagnosis/incident.ts';
 import { mergeTimelines } from '../../../../src/harness/judge/diagnosis/merge.ts';
-import type { MemberSample, Timeline } from '../../../../src/harness/judge/diagnosis/timeline.ts';
+import type { MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';
 import { event, logs, MEMBERS, watch } from './short-watch.ts';

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import type { Buckets } from '../../../../src/harness/results/run/buckets.ts';
-import type { MachineSample, MemberSample, Timeline } from '../../../../src/harness/judge/diagnosis/timeline.ts';
-import type { MemberInfo } from '../../../../src/harness/judge/diagnosis/schema.ts';
+import type { MachineSample, MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
+import type { MemberInfo } from '../../../../src/harness/results/diagnosis/schema.ts';
 
 const SECONDS = 60;
 const NAMES = ['etcd-1', 'etcd-2', 'etcd-3'] as const;

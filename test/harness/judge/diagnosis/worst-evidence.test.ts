@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
-import type { MemberSample } from '../../../../src/harness/judge/diagnosis/timeline.ts';
+import type { MemberSample } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { A, B, fromFiles, histogram } from '../../diagnose/support.ts';
 import { durations, MIB, timeline, UNDECIDED_SYNCS } from './support.ts';
 

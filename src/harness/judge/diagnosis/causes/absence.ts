@@ -3,8 +3,8 @@ import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { formatSeconds } from '../../../results/run/index.ts';
 import { sum } from '../../../results/stats/index.ts';
 import { isWatched, nameOfId, type CauseRule, type Observed } from '../case.ts';
-import { groupedBy, longestOf, ofKind, totalOf, type MemberEvent } from '../events.ts';
-import type { Timeline } from '../timeline.ts';
+import { groupedBy, longestOf, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
+import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { atText, changedText, namesText, quoteText, spanText, systemdText, timesText } from './phrases.ts';
 
 /** Seconds without an answer after which a member counts as stopped. */

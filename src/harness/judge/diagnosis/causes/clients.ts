@@ -3,7 +3,7 @@ import { sum } from '../../../results/stats/index.ts';
 import { countOf, formatBytes, formatCount, formatMs, formatRate } from '../../../results/run/index.ts';
 import type { CauseRule, Observed } from '../case.ts';
 import { addBuckets, countOver, longestMs } from '../../../results/run/buckets.ts';
-import { longestOf, ofKind, totalOf, type MemberEvent } from '../events.ts';
+import { longestOf, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { slowCallsOf } from '../slow-calls.ts';
 import { changedText, quoteText } from './phrases.ts';
 

@@ -1,6 +1,6 @@
 /** Data that is corrupt, or a disk that refuses it. */
 import { nameOfId, type CauseRule } from '../case.ts';
-import { ofKind } from '../events.ts';
+import { ofKind } from '../../../results/diagnosis/events.ts';
 import { directoryText, quoteText, runbookText } from './phrases.ts';
 
 export const corruptData: CauseRule = {

@@ -6,8 +6,8 @@ import { formatBytes, formatMs } from '../../../results/run/index.ts';
 import { earlierChanges, type Observed, type Case, type CauseRule } from '../case.ts';
 import { longestMs, quantileOverMs } from '../../../results/run/buckets.ts';
 import { loggedSyncs, memberDisks, wasDisturbed } from '../member-disk.ts';
-import type { MemberInfo } from '../schema.ts';
-import type { Timeline, Writer } from '../timeline.ts';
+import type { MemberInfo } from '../../../results/diagnosis/schema.ts';
+import type { Timeline, Writer } from '../../../results/diagnosis/timeline.ts';
 import { besideText, changedText, syncText, timesText } from './phrases.ts';
 
 export const slowDisk: CauseRule = {

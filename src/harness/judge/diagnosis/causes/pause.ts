@@ -2,9 +2,9 @@
 import { formatMs } from '../../../results/run/index.ts';
 import type { Observed, Case, CauseRule } from '../case.ts';
 import { countOver } from '../../../results/run/buckets.ts';
-import { isNear, longestOf, ofKind } from '../events.ts';
+import { isNear, longestOf, ofKind } from '../../../results/diagnosis/events.ts';
 import { stillHeartbeats } from '../member-disk.ts';
-import type { MemberSample } from '../timeline.ts';
+import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 import { PAUSE_MS, wasHeard } from './absence.ts';
 import { largeReadsOf } from './clients.ts';
 import { busyShare, isStarved } from './cpu.ts';

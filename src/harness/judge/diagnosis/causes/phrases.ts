@@ -4,9 +4,9 @@ import { instantMs, instantText } from '../../../../common/base/instant.ts';
 import { formatCount, formatMs, formatSeconds } from '../../../results/run/index.ts';
 import type { Observed, Case } from '../case.ts';
 import { longestMs, quantileOverMs, quantileUnderMs } from '../../../results/run/buckets.ts';
-import { ofKind, totalOf, type MemberEvent } from '../events.ts';
-import type { MemberInfo } from '../schema.ts';
-import type { Timeline } from '../timeline.ts';
+import { ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
+import type { MemberInfo } from '../../../results/diagnosis/schema.ts';
+import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 
 export function syncText({ info, syncs }: Observed): string {
   const under = quantileUnderMs(syncs, 0.99);

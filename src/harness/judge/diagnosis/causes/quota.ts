@@ -2,9 +2,9 @@
 import { isNearQuota } from '../../quota.ts';
 import { formatBytes, formatShare } from '../../../results/run/index.ts';
 import { quotaShare, type CauseRule } from '../case.ts';
-import { ofKind } from '../events.ts';
+import { ofKind } from '../../../results/diagnosis/events.ts';
 import { atText, quoteText } from './phrases.ts';
-import type { MemberSample } from '../timeline.ts';
+import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 
 export const noSpace: CauseRule = {
   id: 'no-space',

@@ -1,7 +1,7 @@
 /** A member that does not start. Source: the errors of etcd 3.4 to 3.7 and of k3s, and systemd.exec(5). */
 import type { Case, CauseRule } from '../case.ts';
-import { ofKind } from '../events.ts';
-import type { MemberInfo } from '../schema.ts';
+import { ofKind } from '../../../results/diagnosis/events.ts';
+import type { MemberInfo } from '../../../results/diagnosis/schema.ts';
 import { STAMP_S } from '../stops.ts';
 import { directoryText, quoteText, runbookText, systemdText } from './phrases.ts';
 

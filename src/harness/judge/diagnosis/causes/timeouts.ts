@@ -2,7 +2,7 @@
 import { formatMs } from '../../../results/run/index.ts';
 import type { Observed, CauseRule } from '../case.ts';
 import { longestMs, quantileUnderMs } from '../../../results/run/buckets.ts';
-import { ofKind } from '../events.ts';
+import { ofKind } from '../../../results/diagnosis/events.ts';
 import { spanText, timesText } from './phrases.ts';
 
 /** With etcd's default timeouts no election starts while every member is silent for less than the limit. */

@@ -2,9 +2,9 @@
 import type { Rule } from '../../rule.ts';
 import { type Case, isWatched } from '../case.ts';
 import { namesText } from '../causes/phrases.ts';
-import type { ClusterFacts, EndpointFacts } from '../facts.ts';
-import type { MemberSample } from '../timeline.ts';
-import type { Check } from '../schema.ts';
+import type { ClusterFacts, EndpointFacts } from '../../../results/diagnosis/facts.ts';
+import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
+import type { Check } from '../../../results/diagnosis/schema.ts';
 
 interface Subject extends Case {
   readonly facts: ClusterFacts;

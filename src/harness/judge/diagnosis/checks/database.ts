@@ -2,7 +2,7 @@
 import { isNearQuota } from '../../quota.ts';
 import { countOf, formatBytes, formatCount, formatSeconds, formatShare } from '../../../results/run/index.ts';
 import { quotaShare } from '../case.ts';
-import type { MemberSample } from '../timeline.ts';
+import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 import { outcome, unanswered, unlessUnread, type CheckRule } from './check.ts';
 
 export const quota: CheckRule = {

@@ -1,7 +1,7 @@
 /** Checks of the machines under the members. */
 import { formatBytes, formatMs, formatNumber } from '../../../results/run/index.ts';
 import { namesText } from '../causes/phrases.ts';
-import { longestOf, ofKind } from '../events.ts';
+import { longestOf, ofKind } from '../../../results/diagnosis/events.ts';
 import { commitWarning, memberDisks } from '../member-disk.ts';
 import { lacking, outcome, unlessUnread, type CheckRule } from './check.ts';
 

@@ -2,7 +2,7 @@
 import { definedOf } from '../../../../common/base/defined.ts';
 import type { Buckets } from '../../../results/run/buckets.ts';
 import type { Latency, MeasuredRun, MemberSample as RunSample } from '../../../results/run/index.ts';
-import type { MemberSample, Timeline } from '../timeline.ts';
+import type { MemberSample, Timeline } from '../../../results/diagnosis/timeline.ts';
 
 /** `slow` are the samples to look at. The size of the database and the syncs are those of the whole run. */
 export function timelineOf(run: MeasuredRun, slow: readonly RunSample[]): Timeline {

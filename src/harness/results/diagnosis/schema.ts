@@ -12,7 +12,7 @@ import {
   text,
   texts,
   verdict,
-} from '../../results/run/fields.ts';
+} from '../run/fields.ts';
 
 const cause = z.enum([
   'disk',

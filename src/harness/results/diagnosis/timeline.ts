@@ -2,7 +2,7 @@
  * What a diagnosis is made from: samples and events of every member, and samples of this machine. Every source gives one: a live watch,
  * logs, saved metrics and Prometheus. A timeline is plain data, so that it can be stored and judged again.
  */
-import type { Buckets } from '../../results/run/buckets.ts';
+import type { Buckets } from '../run/buckets.ts';
 import type { MemberEvent } from './events.ts';
 import type { MemberInfo, UsedLog } from './schema.ts';
 

@@ -1,5 +1,5 @@
 /** What happened at a known time: what a member logged, or a scrape that failed. */
-import { sum } from '../../results/stats/index.ts';
+import { sum } from '../stats/index.ts';
 
 /** Each kind of trouble with the words for one of it, the most telling first. */
 export const TROUBLES = {

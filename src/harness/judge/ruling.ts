@@ -1,0 +1,19 @@
+/** The one kind of record that the judge gives. It has codes and figures, but no sentence: report/wording/ words it. */
+import type { Check, Verdict } from '../results/run/index.ts';
+
+/** `Id` is its code. `Figures` is what else its words need. */
+export type Ruling<Id extends string = string, Figures = unknown> = Figures & {
+  readonly id: Id;
+  readonly verdict?: Verdict;
+  /** Who, and when in seconds from the start. No period means the whole time. */
+  readonly member?: string | undefined;
+  readonly fromS?: number | undefined;
+  readonly toS?: number | undefined;
+  /** The figure and its limit, in `unit`. */
+  readonly measured?: number | undefined;
+  readonly needed?: number | undefined;
+  readonly unit?: Check['unit'];
+  /** The codes of why it is not certain, and of what helps. */
+  readonly doubt?: string | undefined;
+  readonly remedy?: string | undefined;
+};
