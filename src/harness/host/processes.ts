@@ -118,6 +118,16 @@ export function stolenSeconds(tree: Tree): number {
   return ticks.length === 0 ? 0 : sum(ticks) / ticks.length / TICKS_PER_SECOND;
 }
 
+/** How long the CPUs on which a process may run have had nothing to do, all together. Undefined if the kernel does not tell. */
+export function idleSeconds(tree: Tree, pid: number): number | undefined {
+  const allowed = /^Cpus_allowed_list:\s*(\S+)/m.exec(tree.text(`/proc/${pid}/status`) ?? '')?.[1] ?? '';
+  const ranges = [...allowed.matchAll(/(\d+)(?:-(\d+))?/g)].map(([, from, to = from]) => [Number(from), Number(to)]);
+  const cpus = [...(tree.text('/proc/stat') ?? '').matchAll(/^cpu(\d+)(?: \d+){3} (\d+) (\d+)/gm)];
+  const own = cpus.filter(([, cpu]) => ranges.some(([from, to]) => from! <= Number(cpu) && Number(cpu) <= to!));
+  // A CPU that waits for a disk is free too.
+  return sumIfKnown(own.map(([, , idle, ioWait]) => (Number(idle) + Number(ioWait)) / TICKS_PER_SECOND));
+}
+
 /** A stop shorter than this can go unnoticed. */
 const STOP_CHECK_MS = 50;
 
@@ -133,6 +143,7 @@ export interface DeniedCpu extends Pick<ProcessCounters, 'waits' | 'throttledS' 
   readonly stolenSeconds?: number;
   /** The CPU time of all programs of this machine but etcdmark and the members. */
   readonly otherCpuSeconds?: number;
+  readonly idleSeconds?: number;
   readonly runQueueSeconds: number;
 }
 
@@ -168,7 +179,7 @@ export function watchDeniedCpu(members: readonly Member[], clock: Clock, counted
         stolenSeconds: stolenS,
         otherCpuSeconds: otherCpuSeconds(),
         runQueueSeconds: waitedS,
-        ...definedOf({ waits, throttledS, cpuMs, majorFaults }),
+        ...definedOf({ waits, throttledS, cpuMs, majorFaults, idleSeconds: idleSeconds(tree, pid!) }),
       };
     },
     stop: () => timer.cancel(),

@@ -86,6 +86,7 @@ function deniedCpu(before: Reading, after: Reading): Record<string, number> {
     cpuStolenPercent: 100 * shareOfTime(growth('stolenSeconds'), seconds),
     usedCpus: ranS / seconds,
     otherProgramsCpus: growth('otherCpuSeconds') / seconds,
+    ...(now.idleSeconds !== undefined && { idleCpus: growth('idleSeconds') / seconds }),
     majorFaultsPerS: growth('majorFaults') / seconds,
     cpuStoppedPercent: 100 * shareOfTime(growth('stoppedSeconds'), seconds),
     cpuThrottledPercent: 100 * shareOfTime(growth('throttledS'), seconds),
