@@ -1,10 +1,10 @@
 /** What etcd's messages mean. Source: etcd 3.4 to 3.7, in etcdserver, rafthttp, wal, mvcc and embed, and its Raft library. */
 import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import { distributionOf, type DistributionId } from '../../host/distributions.ts';
-import { refusalOf } from '../../judge/diagnosis/causes/start.ts';
 import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
 import { textOf } from './fields.ts';
 import type { Entry } from './formats.ts';
+import { refusalOf } from './refusals.ts';
 
 type Meaning = EventKind | ((entry: Entry, found: RegExpExecArray) => Happening | undefined);
 

@@ -2,17 +2,17 @@
 import { instantMs } from '../../../common/base/instant.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { sum } from '../../results/stats/index.ts';
-import type { Rule } from '../rule.ts';
+import type { Ruling } from '../ruling.ts';
 import type { Thresholds } from '../thresholds.ts';
 import { addBuckets, longestMs, type Buckets } from '../../results/run/buckets.ts';
 import { ofKind, type MemberEvent } from '../../results/diagnosis/events.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
-import type { Answer, MemberInfo } from '../../results/diagnosis/schema.ts';
+import type { Cause, MemberInfo } from '../../results/diagnosis/schema.ts';
 
-export interface Found extends Answer {
-  /** `text` continues a sentence such as "Not the disk: ", which depends on all that was found. */
-  readonly isClause?: boolean;
-}
+/** The record of a cause that need not be about one member. */
+export type FoundInCluster<Id extends string, Figures> = Ruling<Id, Readonly<Figures & { cause: Cause }>>;
+
+export type Found<Id extends string, Figures = unknown> = FoundInCluster<Id, Figures & { member: string }>;
 
 /** One member with all that it reported. */
 export interface Observed {
@@ -51,9 +51,6 @@ export interface Case {
   /** A load has shown that the cluster is too slow. */
   readonly missesLimit?: boolean;
 }
-
-/** Steps that name a member or a figure come from the check. */
-export type CauseRule = Rule<Case, Omit<Found, 'steps'> & Partial<Found>>;
 
 export const QUICKEST_SHARE = 0.05;
 
@@ -127,7 +124,15 @@ function leaderChanges(members: readonly Observed[], events: readonly MemberEven
 /** Between two samples. A damaged file can have any number. */
 const MOST_CHANGES = 10_000;
 
-interface EarlierChanges {
+/** How long before a leader change its cause can lie: an election takes up to two timeouts. */
+export const BEFORE_CHANGE_S = 4;
+
+/** How many leader changes came right after one of these times. */
+export function changesAfter(times: readonly number[], { changes }: Case): number {
+  return changes.filter((change) => times.some((t) => t <= change + 1.5 && t >= change - BEFORE_CHANGE_S)).length;
+}
+
+export interface EarlierChanges {
   readonly count: number;
   /** 0 if unknown. */
   readonly upS: number;
@@ -146,6 +151,10 @@ export function earlierChanges({ members, timeline, events, limits }: Case): Ear
     return [{ count, upS, isTooOften: count > limits.leaderChangesPerHour.value * Math.max(1, upS / 3_600) }];
   });
   return known.find(({ isTooOften }) => isTooOften) ?? known.sort((a, b) => b.upS - a.upS)[0];
+}
+
+export function names(members: readonly Observed[]): string[] {
+  return members.map(({ info }) => info.name);
 }
 
 export function isWatched({ endpoint }: MemberInfo): boolean {

@@ -1,17 +1,15 @@
 /** The checks that people otherwise do by hand, each with its verdict and source. */
 import { applyRules } from '../rule.ts';
-import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
-import { caseOf } from './case.ts';
-import type { CheckRule } from './checks/check.ts';
-import type { Check } from '../../results/diagnosis/schema.ts';
+import type { Ruling } from '../ruling.ts';
+import type { Case } from './case.ts';
+import type { CheckRule, Outcome, Subject } from './checks/check.ts';
 import { compaction, fragmentation, growth, objects, quota } from './checks/database.ts';
 import { clocks, diskSpeed, hugePages, schedulers, swap } from './checks/machines.ts';
 import { electionTimeout, followerLag, leaderChanges, memberCount, versions } from './checks/members.ts';
 import { certificates, encryption, openPort, plainHttp } from './checks/security.ts';
 import type { ClusterFacts } from '../../results/diagnosis/facts.ts';
-import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
-const RULES: readonly CheckRule[] = [
+const RULES = [
   memberCount,
   versions,
   followerLag,
@@ -33,15 +31,11 @@ const RULES: readonly CheckRule[] = [
   schedulers,
 ];
 
-export function checksOf(timeline: Timeline, facts: ClusterFacts, limits: Thresholds = DEFAULT_THRESHOLDS): Check[] {
-  const context = caseOf(timeline, limits);
+type RulingOf<Rule> = Rule extends CheckRule<infer Id, infer Figures> ? Ruling<Id, Outcome & Figures> : never;
+export type CheckRuling = RulingOf<(typeof RULES)[number]> & { readonly source: string };
+
+export function checkCluster(context: Case, facts: ClusterFacts): CheckRuling[] {
   const last = context.members.flatMap(({ answered }) => answered.slice(-1));
-  const found = applyRules(RULES, { ...context, facts, last }, limits);
-  return found.map(({ id, verdict, text, source, isLimited }) => ({
-    name: id,
-    verdict,
-    text,
-    source,
-    ...(isLimited === true && { isLimited }),
-  }));
+  // `applyRules` gives each outcome the id of its rule, which its type does not tell.
+  return applyRules<Subject, Outcome>(RULES, { ...context, facts, last }, context.limits) as CheckRuling[];
 }

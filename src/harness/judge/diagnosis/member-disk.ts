@@ -1,32 +1,32 @@
 /** The disk of one member, judged once for the cause, the check and the words "Not the disk". */
 import { addBuckets, countOver, latencyOfBuckets, longestMs } from '../../results/run/buckets.ts';
 import { type Buckets, quantileOverMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import {
-  type Check,
-  countOf,
-  formatCount,
-  formatMs,
-  formatSeconds,
-  type Verdict,
-  worstFirst,
-} from '../../results/run/index.ts';
+import { type Check, type Verdict, worstFirst } from '../../results/run/index.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import { isStall } from '../disk/stalls.ts';
 import { type Window, windowsOf } from '../disk/windows.ts';
+import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import type { Case, Observed } from './case.ts';
 import { PAUSE_MS } from './causes/absence.ts';
-import { atText } from './causes/phrases.ts';
 import type { MemberSample } from '../../results/diagnosis/timeline.ts';
 import { isNear, longestOf, type MemberEvent, ofKind, totalOf } from '../../results/diagnosis/events.ts';
+
+type Percentile = 'slow-mean' | 'slow-p99' | 'quick-p99' | 'few-slow' | 'same-bucket';
+
+/** What the deciding check found. `boundsMs` are the first and the last bound that stalls exceeded. */
+export type DiskFinding =
+  | Ruling<Percentile, { readonly figure: 'syncs' | 'commits'; readonly times: Buckets; readonly needed: number }>
+  | Ruling<'long-sync', { readonly measured: number; readonly needed: number }>
+  | Ruling<'stalls', { readonly times: Buckets; readonly boundsMs: readonly number[] }>
+  | Ruling<'logged-syncs', { readonly count: number }>;
 
 export interface MemberDisk {
   readonly member: Observed;
   readonly verdict: Verdict;
   /** The checks with that verdict. */
   readonly deciding: readonly string[];
-  /** What they found, as a sentence about "it" without a full stop. */
-  readonly text: string;
+  readonly finding: DiskFinding;
   readonly worstMs: number;
   /** Slow commits that do not fail it. */
   readonly warning?: Check | undefined;
@@ -87,28 +87,25 @@ function diskOf(member: Observed, context: Case): MemberDisk | undefined {
   if (logged.length > 0) {
     // A cut line has no duration.
     const { ms } = longestOf(logged)!;
-    const longest = ms === undefined ? '' : `, the longest ${formatMs(ms)}`;
-    const text = `${countOf(totalOf(logged), 'WAL sync')} took over a second${longest}`;
-    return { member, verdict: 'fail', deciding: ['stall'], text, worstMs: Math.max(ms ?? PAUSE_MS, worstMs) };
+    const finding = { id: 'logged-syncs', count: totalOf(logged), measured: ms } as const;
+    return { member, verdict: 'fail', deciding: ['stall'], finding, worstMs: Math.max(ms ?? PAUSE_MS, worstMs) };
   }
   const verdict = worstFirst(found)[0]?.verdict;
   if (verdict === undefined) return undefined;
   const deciding = found.filter((check) => check.verdict === verdict);
   const told = deciding.find(({ id }) => id === 'wal-fsync') ?? deciding[0]!;
-  const { fromS = -Infinity, toS = Infinity } = told;
-  const during = slices.filter((one) => one.fromS >= fromS && one.toS <= toS);
-  const [figure, noun] =
-    told.id === 'wal-fsync' ? (['syncs', 'WAL sync'] as const) : (['commits', 'database commit'] as const);
-  const period =
-    told.fromS === undefined
-      ? ''
-      : ` in its worst ${formatSeconds(toS - fromS)}${atText(context.timeline, fromS, 'from')}`;
-  const text =
+  const { fromS, toS, needed = 0 } = told;
+  const during = slices.filter((one) => one.fromS >= (fromS ?? -Infinity) && one.toS <= (toS ?? Infinity));
+  const figure = told.id === 'wal-fsync' ? 'syncs' : 'commits';
+  const times = addBuckets(during.map((one) => one[figure]));
+  const finding: DiskFinding =
     told.id === 'stall'
-      ? stallText(syncs, told)
-      : percentileText(addBuckets(during.map((one) => one[figure])), told, noun) + period;
-  const warning = found.find(({ isWarning, next }) => isWarning && next);
-  return { member, verdict, deciding: deciding.map(({ id }) => id), text, worstMs, warning };
+      ? stallFinding(syncs, verdict, needed)
+      : { id: percentileFinding(times, verdict, needed), figure, times, needed, fromS, toS };
+  const warning = found.find(
+    ({ id, isWarning, measured }) => id === 'backend-commit' && isWarning && measured !== undefined,
+  );
+  return { member, verdict, deciding: deciding.map(({ id }) => id), finding, worstMs, warning };
 }
 
 function timingsOf(samples: readonly MemberSample[]): Window {
@@ -125,35 +122,20 @@ function withTolerance(limits: Thresholds): Thresholds {
   return isGiven ? { ...limits, walFsyncHealthyP99: limits.walFsyncDegradedP99 } : limits;
 }
 
-function percentileText(times: Buckets, { verdict, needed: limitMs = 0 }: Check, noun: string): string {
-  const [overMs, underMs, limit] = [quantileOverMs(times, 0.99), quantileUnderMs(times, 0.99), formatMs(limitMs)];
-  if (verdict === 'fail') {
-    if (overMs < limitMs)
-      return `Its ${noun}s take ${formatMs((1_000 * times.sumS) / times.count)} on average (the limit is ${limit})`;
-    const longest = longestMs(times) > overMs ? `, the longest over ${formatMs(longestMs(times))}` : '';
-    return `1% of its ${noun}s take over ${formatMs(overMs)}${longest} (the limit is ${limit})`;
-  }
-  if (underMs !== undefined && underMs <= limitMs) return `99% of its ${noun}s take under ${formatMs(underMs)}`;
-  if (verdict === 'pass' || overMs >= limitMs) {
-    const fromMs = Math.min(overMs, limitMs);
-    return `Only ${formatCount(countOver(times, fromMs))} of its ${countOf(times.count, noun)} took over ${formatMs(fromMs)}, which can be chance`;
-  }
-  const range = underMs === undefined ? `over ${formatMs(overMs)}` : `${formatMs(overMs)} to ${formatMs(underMs)}`;
-  return `The p99 of its ${noun}s and the limit of ${limit} are both in etcd’s bucket of ${range}`;
+function percentileFinding(times: Buckets, verdict: Verdict, limitMs: number): Percentile {
+  const isOver = quantileOverMs(times, 0.99) >= limitMs;
+  if (verdict === 'fail') return isOver ? 'slow-p99' : 'slow-mean';
+  if ((quantileUnderMs(times, 0.99) ?? Infinity) <= limitMs) return 'quick-p99';
+  return verdict === 'pass' || isOver ? 'few-slow' : 'same-bucket';
 }
 
-function stallText(syncs: Buckets, { verdict, needed: limitMs = 0 }: Check): string {
-  const longMs = syncs.bounds
-    .filter(({ count }) => count < syncs.count)
+function stallFinding(times: Buckets, verdict: Verdict, needed: number): DiskFinding {
+  const longMs = times.bounds
+    .filter(({ count }) => count < times.count)
     .map(({ leS }) => leS * 1_000)
     .filter((ms) => ms >= DEFAULT_THRESHOLDS.heartbeatDefault.value);
-  if (verdict !== 'fail' || longMs.length === 0) {
-    return `A WAL sync took over ${formatMs(longestMs(syncs))}, and ${formatMs(limitMs)} can cost the leader`;
-  }
-  const counts = [...new Set([longMs[0]!, longMs.at(-1)!])].map(
-    (ms) => `${formatCount(countOver(syncs, ms))} took over ${formatMs(ms)}`,
-  );
-  return `It stalls: of ${countOf(syncs.count, 'WAL sync')}, ${counts.join(' and ')}`;
+  if (verdict !== 'fail' || longMs.length === 0) return { id: 'long-sync', measured: longestMs(times), needed };
+  return { id: 'stalls', times, boundsMs: [...new Set([longMs[0]!, longMs.at(-1)!])] };
 }
 
 /** Heartbeats that were over a second late. etcd would have logged a sync that took so long, and did not. */

@@ -1,6 +1,5 @@
 /** Requests that the metrics of a member show as slow. */
 import { addBuckets, countOver, type Buckets } from '../../results/run/buckets.ts';
-import { countOf, formatCount, formatMs } from '../../results/run/index.ts';
 import type { Observed } from './case.ts';
 
 /**
@@ -18,15 +17,17 @@ const MIN_SLOW_CALLS = 10;
 /** These wait for another client, or go through the whole database. */
 const SLOW_BY_DESIGN = ['Lock', 'Campaign', 'Defragment', 'Compact', 'Hash', 'HashKV'];
 
+/** `slow` of `count` calls took over `overMs`. */
 export interface SlowCalls {
+  readonly member: string;
   readonly method: string;
-  /** `720 of 800 Authenticate calls on m1 took over 1 s`. */
-  readonly text: string;
   readonly slow: number;
+  readonly count: number;
+  readonly overMs: number;
 }
 
 /** The method with most slow calls first. */
-export function slowCallsOf({ info, answered }: Observed): SlowCalls[] {
+export function slowCalls({ info, answered }: Observed): SlowCalls[] {
   // Without `--metrics extensive`, etcd times only its reads.
   const samples = answered.map(({ callTimes, rangeTimes }): Readonly<Record<string, Buckets | undefined>> => ({
     Range: rangeTimes,
@@ -40,8 +41,7 @@ export function slowCallsOf({ info, answered }: Observed): SlowCalls[] {
       const slow = countOver(times, ms);
       if (slow <= share * times.count || (slow < MIN_SLOW_CALLS && slow <= Math.max(1, times.count / 2))) return [];
       const overMs = 1_000 * times.bounds.find(({ leS }) => leS * 1_000 >= ms)!.leS;
-      const calls = countOf(times.count, `${method} call`);
-      return [{ method, slow, text: `${formatCount(slow)} of ${calls} on ${info.name} took over ${formatMs(overMs)}` }];
+      return [{ member: info.name, method, slow, count: times.count, overMs }];
     }).slice(0, 1);
   });
   return found.sort((a, b) => b.slow - a.slow);

@@ -1,6 +1,6 @@
 /** Tells a planned restart from a restart loop and from a member that stays down. */
 import { sum } from '../../results/stats/index.ts';
-import { groupedBy, ofKind, type MemberEvent } from '../../results/diagnosis/events.ts';
+import { groupedBy, ofKind, totalOf, type MemberEvent } from '../../results/diagnosis/events.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 /** Assumed: a planned restart, even of the machine, is over after this time. */
@@ -75,6 +75,12 @@ export function unplannedStops(events: readonly MemberEvent[]): MemberEvent[] {
 export function lastStop(events: readonly MemberEvent[]): MemberEvent | undefined {
   const last = stopsOf(events).at(-1);
   return last?.isOver === false ? last : undefined;
+}
+
+/** `events` are those of one member. systemd's counter also has the restarts before the log begins. */
+export function systemdRestarts(events: readonly MemberEvent[]): number {
+  const restarts = ofKind(events, 'unit-restart');
+  return Math.max(totalOf(restarts), Number(/counter is at (\d+)/.exec(restarts.at(-1)?.text ?? '')?.[1] ?? 0));
 }
 
 function stopsOf(life: readonly MemberEvent[]): MemberEvent[] {

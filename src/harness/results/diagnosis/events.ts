@@ -50,6 +50,20 @@ type OrdinaryKind =
   | 'defragment';
 export type EventKind = TroubleKind | OrdinaryKind | 'election';
 
+/** Why a start failed. */
+export type Refusal =
+  | 'removed'
+  | 'unit'
+  | 'settings'
+  | 'no-data'
+  | 'member-list'
+  | 'join'
+  | 'version'
+  | 'in-use'
+  | 'address'
+  | 'certificate'
+  | 'access';
+
 export interface Happening {
   readonly kind: EventKind;
   /** How long it took. For a heartbeat: how late it was. */
@@ -58,8 +72,7 @@ export interface Happening {
   /** The id of the member that it is about, such as the new leader. */
   readonly peer?: string | undefined;
   readonly term?: number | undefined;
-  /** Why a start failed: an id of `refusalOf`. */
-  readonly refusal?: string | undefined;
+  readonly refusal?: Refusal | undefined;
   /** The error, the request or the message, in etcd's words. */
   readonly text?: string | undefined;
 }

@@ -1,56 +1,39 @@
 /** A member that gets too little CPU time. */
 import { sum } from '../../../results/stats/index.ts';
 import type { Thresholds } from '../../thresholds.ts';
-import { countOf, formatMs, formatShare } from '../../../results/run/index.ts';
-import { isWatched, median, type CauseRule, type Observed } from '../case.ts';
+import { isWatched, median, type Case, type Found, type Observed } from '../case.ts';
 import { countOver, quantileOverMs } from '../../../results/run/buckets.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { ofKind } from '../../../results/diagnosis/events.ts';
 import { wasHeard } from './absence.ts';
 import { syncsQuickly } from './disk.ts';
-import { changedText, syncText } from './phrases.ts';
 
-export const starvedMember: CauseRule = {
-  id: 'starved-member',
-  limit: 'processorWait',
-  check({ members, timeline, changes, limits, missesLimit = false }, limit) {
-    const quickestMs = quickestAnswerMs(members);
-    const starved = members
-      .filter((member) => {
-        const isSlow = member.answerQuickMs > limits.heartbeatDefault.value;
-        const syncsAreSlow = quantileOverMs(member.syncs, 0.9) >= limits.walFsyncHealthyP99.value / 2;
-        if (isStarved(member, limits)) return missesLimit || isSlow || syncsAreSlow || changes.length > 0;
-        // From afar: a slow disk does not delay answers, and a slow network does not delay syncs.
-        const isRemote = isWatched(member.info) && member.info.local === undefined;
-        return isRemote && syncsAreSlow && answersLate(member, quickestMs, limits);
-      })
-      .sort(
-        (a, b) => b.processor.throttledShare - a.processor.throttledShare || b.processor.waitMs - a.processor.waitMs,
-      );
-    const [member] = starved;
-    if (member === undefined) return undefined;
-    const { name } = member.info;
-    const { throttledShare, waitMs } = member.processor;
-    const isLimited = throttledShare > limits.cpuDenied.value / 100;
-    const why = isLimited
-      ? `The limit of its cgroup keeps it from running ${formatShare(Math.min(1, throttledShare))} of the time`
-      : waitMs > limit
-        ? `Whenever it has work, it waits ${formatMs(waitMs)} for a CPU`
-        : `Half of its answers take over ${formatMs(member.answerMedianMs)}, although they need no disk`;
-    return {
-      cause: 'cpu',
-      member: name,
-      isClause: true,
-      text: `${name} gets too little CPU time. ${why}${changedText(timeline, changes)}.`,
-      evidence: member.syncs.count === 0 ? [] : [syncText(member)],
-      steps: [
-        isLimited
-          ? `Remove the CPU limit of ${name}, or raise it`
-          : `Give ${name} CPUs of its own, or move other work away from its machine`,
-      ],
-    };
-  },
-};
+export type CpuCause =
+  | Found<'throttled-member' | 'waiting-member' | 'slow-answers', { measured: number }>
+  | Found<'crawling-member', { lateHeartbeats: number }>
+  | Found<'busy-machine', { measured: number; readMs: number }>;
+
+export function starvedMember({ members, changes, limits, missesLimit = false }: Case): CpuCause | undefined {
+  const quickestMs = quickestAnswerMs(members);
+  const [starved] = members
+    .filter((member) => {
+      const isSlow = member.answerQuickMs > limits.heartbeatDefault.value;
+      const syncsAreSlow = quantileOverMs(member.syncs, 0.9) >= limits.walFsyncHealthyP99.value / 2;
+      if (isStarved(member, limits)) return missesLimit || isSlow || syncsAreSlow || changes.length > 0;
+      // From afar: a slow disk does not delay answers, and a slow network does not delay syncs.
+      const isRemote = isWatched(member.info) && member.info.local === undefined;
+      return isRemote && syncsAreSlow && answersLate(member, quickestMs, limits);
+    })
+    .sort((a, b) => b.processor.throttledShare - a.processor.throttledShare || b.processor.waitMs - a.processor.waitMs);
+  if (starved === undefined) return undefined;
+  const found = { cause: 'cpu', member: starved.info.name } as const;
+  const { throttledShare, waitMs } = starved.processor;
+  const [mostShare, mostWaitMs] = [limits.cpuDenied.value / 100, limits.processorWait.value];
+  if (throttledShare > mostShare)
+    return { ...found, id: 'throttled-member', measured: Math.min(1, throttledShare), needed: mostShare };
+  if (waitMs > mostWaitMs) return { ...found, id: 'waiting-member', measured: waitMs, needed: mostWaitMs };
+  return { ...found, id: 'slow-answers', measured: starved.answerMedianMs };
+}
 
 function quickestAnswerMs(members: readonly Observed[]): number {
   return Math.min(...members.map(({ answerMedianMs }) => answerMedianMs || Infinity));
@@ -65,29 +48,17 @@ function answersLate({ answerQuickMs }: Observed, quickestMs: number, limits: Th
 const MANY_HEARTBEATS = 6;
 
 /** From afar: a slow network makes no heartbeat late, a slow disk delays no metrics, and nobody hears a member that stands still. */
-export const crawlingMember: CauseRule = {
-  id: 'crawling-member',
-  limit: 'heartbeatDefault',
-  check({ members, timeline, changes, limits }, limitMs) {
-    const quickestMs = quickestAnswerMs(members);
-    return members.flatMap((member) => {
-      const { info, answered, events, syncs } = member;
-      const late = sum(answered.map(({ lateHeartbeats = 0 }) => lateHeartbeats));
-      const isSlow =
-        answersLate(member, quickestMs, limits) ||
-        ofKind(events, 'no-answer').some((event) => wasHeard(event, members));
-      if (!isSlow || late < MANY_HEARTBEATS || countOver(syncs, limitMs) >= late / 2) return [];
-      return {
-        cause: 'cpu' as const,
-        member: info.name,
-        isClause: true,
-        text: `${info.name} got too little CPU time. It sent ${countOf(late, 'heartbeat')} late without waiting for its disk${changedText(timeline, changes)}.`,
-        evidence: ['It kept running, but was slow to answer for its metrics, which need no disk.'],
-        steps: [`Check the CPU limit of ${info.name}, and whether its machine was overloaded or swapped`],
-      };
-    });
-  },
-};
+export function crawlingMembers({ members, limits }: Case): CpuCause[] {
+  const quickestMs = quickestAnswerMs(members);
+  return members.flatMap((member) => {
+    const { info, answered, events, syncs } = member;
+    const late = sum(answered.map(({ lateHeartbeats = 0 }) => lateHeartbeats));
+    const isSlow =
+      answersLate(member, quickestMs, limits) || ofKind(events, 'no-answer').some((event) => wasHeard(event, members));
+    if (!isSlow || late < MANY_HEARTBEATS || countOver(syncs, limits.heartbeatDefault.value) >= late / 2) return [];
+    return { id: 'crawling-member', cause: 'cpu', member: info.name, lateHeartbeats: late };
+  });
+}
 
 /** Whether a member of this machine waits so long for a CPU that everything that it does is slow. */
 export function isStarved({ processor }: Observed, limits: Thresholds): boolean {
@@ -95,32 +66,19 @@ export function isStarved({ processor }: Observed, limits: Thresholds): boolean 
 }
 
 /** Other processes keep the members of this machine waiting, although each wait is short. */
-export const busyMachine: CauseRule = {
-  id: 'busy-machine',
-  limit: 'cpuPressure',
-  check({ members, timeline, changes, limits }, limit) {
-    const share = busyShare(timeline);
-    if (!members.every((member) => syncsQuickly(member, limits))) return undefined;
-    const slowest = members
-      .filter(({ info }) => info.local !== undefined)
-      .map((member) => ({ member, readMs: median(member.answered.flatMap(({ readMs }) => readMs ?? [])) }))
-      .sort((a, b) => b.readMs - a.readMs)[0];
-    if (slowest === undefined || share < limit || slowest.readMs < limits.slowRange.value) {
-      return undefined;
-    }
-    const { name } = slowest.member.info;
-    return {
-      cause: 'cpu',
-      member: name,
-      isClause: true,
-      text:
-        `this machine is overloaded. Processes waited for a CPU ${formatShare(Math.min(1, share))} of the time, ` +
-        `and half of the reads at ${name} took over ${formatMs(slowest.readMs)}${changedText(timeline, changes)}.`,
-      evidence: members.map(syncText),
-      steps: [`Move other work away from the machine of ${name}, or give it more CPUs`],
-    };
-  },
-};
+export function busyMachine({ members, timeline, limits }: Case): CpuCause | undefined {
+  const [share, needed] = [busyShare(timeline), limits.cpuPressure.value];
+  if (!members.every((member) => syncsQuickly(member, limits))) return undefined;
+  const [slowest] = members
+    .filter(({ info }) => info.local !== undefined)
+    .map(({ info, answered }) => ({
+      member: info.name,
+      readMs: median(answered.flatMap(({ readMs }) => readMs ?? [])),
+    }))
+    .sort((a, b) => b.readMs - a.readMs);
+  if (slowest === undefined || share < needed || slowest.readMs < limits.slowRange.value) return undefined;
+  return { id: 'busy-machine', cause: 'cpu', ...slowest, measured: Math.min(1, share), needed };
+}
 
 /** The share of the time in which some process of this machine waited for a CPU. */
 export function busyShare({ machine }: Timeline): number {

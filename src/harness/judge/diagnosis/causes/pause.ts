@@ -1,84 +1,81 @@
 /** Members that stood still. */
-import { formatMs } from '../../../results/run/index.ts';
-import type { Observed, Case, CauseRule } from '../case.ts';
+import { BEFORE_CHANGE_S, changesAfter, type Case, type Found, type Observed } from '../case.ts';
 import { countOver } from '../../../results/run/buckets.ts';
 import { isNear, longestOf, ofKind } from '../../../results/diagnosis/events.ts';
 import { stillHeartbeats } from '../member-disk.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 import { PAUSE_MS, wasHeard } from './absence.ts';
-import { largeReadsOf } from './clients.ts';
+import { heavyReads } from './clients.ts';
 import { busyShare, isStarved } from './cpu.ts';
-import { atText, BEFORE_CHANGE_S, besideText, changedText, namesText, timesText } from './phrases.ts';
 
-export const pausedMember: CauseRule = {
-  id: 'paused-member',
-  limit: 'electionDefault',
-  check(context) {
-    const { members, timeline, changes } = context;
-    const paused = members
-      .map((member) => ({ ...member, pauses: pausesOf(member, context) }))
-      .filter(({ pauses }) => pauses.length > 0)
-      .map((member) => ({ ...member, longestMs: Math.max(...member.pauses.map(({ ms }) => ms)) }));
-    const [worst] = paused.toSorted((a, b) => b.longestMs - a.longestMs);
-    if (worst === undefined) return undefined;
-    const isTogether =
-      members.length > 1 &&
-      paused.length === members.length &&
-      worst.pauses.some((pause) => paused.every(({ pauses }) => pauses.some((other) => overlap(pause, other))));
-    const names = isTogether ? `all ${members.length} members` : namesText(paused.map(({ info }) => info.name));
-    const times = (isTogether ? [worst] : paused).flatMap(({ pauses }) => pauses.map(({ t }) => t));
-    const howLong = (count: number, ms: number): string =>
-      count === 1 ? `for ${formatMs(ms)}` : `${timesText(count)}, for up to ${formatMs(ms)}`;
-    return {
-      cause: 'pause',
-      member: worst.info.name,
-      isClause: true,
-      text: `${names} stood still ${howLong(times.length, worst.longestMs)}${changedText(timeline, changes)}.`,
-      evidence: [
-        ...paused.map(
-          ({ info, pauses, longestMs }) =>
-            `${info.name} stood still ${howLong(pauses.length, longestMs)}${atText(timeline, pauses[0]!.t - pauses[0]!.ms / 1_000, 'from')}.`,
-        ),
-        ...(worst.answered.some(({ process }) => process?.isStopped)
-          ? ['A signal or a debugger had stopped its process.']
-          : []),
-        ...(loggedPauses(worst).length > 0
-          ? [
-              'etcd suspects the disk at every late heartbeat. But it logs each WAL sync of over a second, and the log has none at that time.',
-            ]
-          : []),
-        ...(lateScrapes(worst, context).length > 0
-          ? ['Prometheus sees only the part of a pause that falls on a scrape.']
-          : []),
-        ...besideText(context, times, `${paused.length > 1 ? 'a member' : names} stood still`),
-      ],
-      steps: [
-        `Find out what stops ${isTogether ? 'the host that the members share' : `the process or the machine of ${names}`}: snapshots or live migration of the virtual machine, swapping, a debugger`,
-      ],
-    };
-  },
-};
+/** The pauses of one member. `fromS` is when the first began. */
+interface Paused {
+  readonly member: string;
+  readonly count: number;
+  readonly longestMs: number;
+  readonly fromS: number;
+}
 
-export const defragmentation: CauseRule = {
-  id: 'defragmentation',
-  source: 'etcd documentation, "Maintenance": a member neither reads nor writes while it defragments',
-  next: 'Defragment one member at a time, when the load is low: etcdmark runbook defragment',
-  check({ events, timeline, changes }) {
-    const slowest = longestOf(ofKind(events, 'slow-request', 'slow-answer'));
-    if (slowest === undefined || (slowest.ms ?? 0) < PAUSE_MS) return undefined;
-    const blocking = ofKind(events, 'defragment').find(
-      ({ member, t, ms = 0 }) =>
-        member === slowest.member && ms >= PAUSE_MS && overlap({ t, ms }, { t: slowest.t, ms: slowest.ms! }),
-    );
-    if (blocking === undefined) return undefined;
-    return {
-      cause: 'pause',
-      member: blocking.member,
-      text: `A defragmentation blocked ${blocking.member} for ${formatMs(blocking.ms!)}${atText(timeline, blocking.t, 'until')}${changedText(timeline, changes)}.`,
-      evidence: [],
-    };
-  },
-};
+/** What showed the longest pause, besides late answers. */
+export type PauseSign = 'signal' | 'log' | 'scrape';
+
+interface Standstill {
+  readonly paused: readonly Paused[];
+  /** All members at once. That counts as one pause. */
+  readonly isTogether: boolean;
+  readonly count: number;
+  readonly signs: Readonly<Record<PauseSign, boolean>>;
+  readonly changesAfterPauses: number;
+}
+
+export type PauseCause =
+  | Found<'paused-member', Standstill & { measured: number }>
+  | Found<'defragmentation', { measured: number; toS: number }>;
+
+export function pausedMember(context: Case): PauseCause | undefined {
+  const { members } = context;
+  const paused = members
+    .map((member) => ({ ...member, pauses: pausesOf(member, context) }))
+    .filter(({ pauses }) => pauses.length > 0)
+    .map((member) => ({ ...member, longestMs: Math.max(...member.pauses.map(({ ms }) => ms)) }));
+  const [worst] = paused.toSorted((a, b) => b.longestMs - a.longestMs);
+  if (worst === undefined) return undefined;
+  const isTogether =
+    members.length > 1 &&
+    paused.length === members.length &&
+    worst.pauses.some((pause) => paused.every(({ pauses }) => pauses.some((other) => overlap(pause, other))));
+  const times = (isTogether ? [worst] : paused).flatMap(({ pauses }) => pauses.map(({ t }) => t));
+  return {
+    id: 'paused-member',
+    cause: 'pause',
+    member: worst.info.name,
+    measured: worst.longestMs,
+    paused: paused.map(({ info, pauses, longestMs }) => {
+      const { t, ms } = pauses[0]!;
+      return { member: info.name, count: pauses.length, longestMs, fromS: t - ms / 1_000 };
+    }),
+    isTogether,
+    count: times.length,
+    signs: {
+      signal: worst.answered.some(({ process }) => process?.isStopped),
+      log: loggedPauses(worst).length > 0,
+      scrape: lateScrapes(worst, context).length > 0,
+    },
+    changesAfterPauses: changesAfter(times, context),
+  };
+}
+
+/** Source: etcd documentation, "Maintenance": a member neither reads nor writes while it defragments. */
+export function defragmentation({ events }: Case): PauseCause | undefined {
+  const slowest = longestOf(ofKind(events, 'slow-request', 'slow-answer'));
+  if (slowest === undefined || (slowest.ms ?? 0) < PAUSE_MS) return undefined;
+  const blocking = ofKind(events, 'defragment').find(
+    ({ member, t, ms = 0 }) =>
+      member === slowest.member && ms >= PAUSE_MS && overlap({ t, ms }, { t: slowest.t, ms: slowest.ms! }),
+  );
+  if (blocking === undefined) return undefined;
+  return { id: 'defragmentation', cause: 'pause', member: blocking.member, measured: blocking.ms!, toS: blocking.t };
+}
 
 interface Pause {
   /** When it was over. */
@@ -92,7 +89,7 @@ function overlap(a: Pause, b: Pause): boolean {
 
 /** In order, and each once, although several sources may show it. */
 export function pausesOf(member: Observed, context: Case): Pause[] {
-  if (isStarved(member, context.limits) || largeReadsOf(member).length > 0) return [];
+  if (isStarved(member, context.limits) || heavyReads(member).length > 0) return [];
   const logged = loggedPauses(member);
   const seen = [...lateAnswers(member, context), ...lateScrapes(member, context)];
   return [...logged, ...seen.filter((one) => !logged.some((other) => overlap(one, other)))].sort((a, b) => a.t - b.t);

@@ -1,75 +1,33 @@
-/** A database that is full, or almost. */
+/** A database that is full, or almost. Source: etcd documentation, "Maintenance". */
 import { isNearQuota } from '../../quota.ts';
-import { formatBytes, formatShare } from '../../../results/run/index.ts';
-import { quotaShare, type CauseRule } from '../case.ts';
-import { ofKind } from '../../../results/diagnosis/events.ts';
-import { atText, quoteText } from './phrases.ts';
+import { quotaShare, type Case, type Found } from '../case.ts';
+import { ofKind, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 
-export const noSpace: CauseRule = {
-  id: 'no-space',
-  source: 'etcd documentation, "Maintenance"',
-  next: 'Free space and clear the alarm: etcdmark runbook recover-space',
-  check({ members }) {
-    const full = members.find(({ answered }) => answered.at(-1)?.alarms?.includes('NOSPACE'));
-    if (full === undefined) return undefined;
-    const last = full.answered.at(-1)!;
-    return {
-      cause: 'quota',
-      member: full.info.name,
-      text: `The database is full, so etcd refuses all writes. ${full.info.name} raised a NOSPACE alarm.`,
-      evidence: quotaEvidence(last),
-    };
-  },
-};
+export type QuotaCause =
+  | Found<'no-space', { last: MemberSample }>
+  | Found<'was-full', { event: MemberEvent; fromS: number; remedy: 'clear-alarm' | 'plan-quota' }>
+  | Found<'near-quota', { last: MemberSample; measured: number; isFull: boolean }>;
 
-export const wasFull: CauseRule = {
-  id: 'was-full',
-  source: 'etcd documentation, "Maintenance"',
-  check({ events, timeline }) {
-    const reports = ofKind(events, 'no-space');
-    const [first] = reports;
-    if (first === undefined) return undefined;
-    const cleared = ofKind(events, 'alarm-cleared').find(({ t }) => t >= reports.at(-1)!.endT);
-    return {
-      cause: 'quota',
-      member: first.member,
-      text: `The database was full${atText(timeline, first.t)}, so etcd refused all writes${cleared ? atText(timeline, cleared.t, 'until') : ''}.`,
-      evidence: [quoteText(timeline, first)],
-      steps: [
-        cleared === undefined
-          ? 'If the alarm is still raised, free space and clear it: etcdmark runbook recover-space'
-          : 'Find the quota that the cluster needs: etcdmark plan',
-      ],
-    };
-  },
-};
+export function noSpace({ members }: Case): QuotaCause | undefined {
+  const last = members.map(({ answered }) => answered.at(-1)).find((one) => one?.alarms?.includes('NOSPACE'));
+  return last && { id: 'no-space', cause: 'quota', member: last.member, last };
+}
 
-export const nearQuota: CauseRule = {
-  id: 'near-quota',
-  limit: 'quotaFullShare',
-  next: 'Free space now: etcdmark runbook recover-space',
-  check({ members, limits }) {
-    const full = members.find(({ answered }) => {
-      const { databaseBytes = 0, quotaBytes = 0 } = answered.at(-1) ?? {};
-      return isNearQuota(databaseBytes, quotaBytes, limits);
-    });
-    if (full === undefined) return undefined;
-    const last = full.answered.at(-1)!;
-    return {
-      cause: 'quota',
-      member: full.info.name,
-      isClause: true,
-      text:
-        `the database is ${quotaShare(last) < 1 ? 'almost ' : ''}full. It uses ${formatShare(quotaShare(last))} of its quota; at 100% etcd refuses ` +
-        'all writes.',
-      evidence: quotaEvidence(last),
-    };
-  },
-};
+export function wasFull({ events }: Case): QuotaCause | undefined {
+  const reports = ofKind(events, 'no-space');
+  const [event] = reports;
+  if (event === undefined) return undefined;
+  const toS = ofKind(events, 'alarm-cleared').find(({ t }) => t >= reports.at(-1)!.endT)?.t;
+  const remedy = toS === undefined ? 'clear-alarm' : 'plan-quota';
+  return { id: 'was-full', cause: 'quota', member: event.member, fromS: event.t, toS, event, remedy };
+}
 
-function quotaEvidence({ databaseBytes, quotaBytes, inUseBytes }: MemberSample): string[] {
-  if (databaseBytes === undefined || quotaBytes === undefined) return [];
-  const used = inUseBytes === undefined ? '' : `, of which ${formatBytes(inUseBytes)} is in use`;
-  return [`The database file has ${formatBytes(databaseBytes)} of ${formatBytes(quotaBytes)}${used}.`];
+export function nearQuota({ members, limits }: Case): QuotaCause | undefined {
+  const last = members
+    .map(({ answered }) => answered.at(-1))
+    .find((one) => isNearQuota(one?.databaseBytes ?? 0, one?.quotaBytes ?? 0, limits));
+  if (last === undefined) return undefined;
+  const [measured, needed] = [quotaShare(last), limits.quotaFullShare.value];
+  return { id: 'near-quota', cause: 'quota', member: last.member, measured, needed, last, isFull: measured >= 1 };
 }

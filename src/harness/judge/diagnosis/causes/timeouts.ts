@@ -1,45 +1,28 @@
 /** An election timeout that is too short. */
-import { formatMs } from '../../../results/run/index.ts';
-import type { Observed, CauseRule } from '../case.ts';
+import type { Case, FoundInCluster, Observed } from '../case.ts';
 import { longestMs, quantileUnderMs } from '../../../results/run/buckets.ts';
 import { ofKind } from '../../../results/diagnosis/events.ts';
-import { spanText, timesText } from './phrases.ts';
+
+/** `measured` is the timeout, if it is known. */
+export type TimeoutCause = FoundInCluster<'short-timeouts', { needed: number; stallMs: number }>;
 
 /** With etcd's default timeouts no election starts while every member is silent for less than the limit. */
-export const shortTimeouts: CauseRule = {
-  id: 'short-timeouts',
-  limit: 'electionDefault',
-  check(context, limit) {
-    const { members, timeline, changes } = context;
-    const electionMs = Math.min(...members.flatMap(({ info }) => info.local?.electionMs ?? info.electionMs ?? []));
-    const isKnown = electionMs !== Infinity;
-    const longest = longestStallMs(members);
-    // Only a sample each second shows that nothing stood still.
-    const wasWatched = (t: number): boolean =>
-      members.every(({ answered }) =>
-        answered.some((one) => Math.abs(one.t - t) < 2 && one.seconds > 0 && one.seconds < 2),
-      );
-    const isShort = isKnown ? electionMs < limit : changes.length > 1 && changes.every(wasWatched);
-    // Followers wait for one to two timeouts, but several short delays can add up.
-    const tolerated = isKnown ? limit : limit / 2;
-    if (changes.length === 0 || !isShort || longest >= tolerated) return undefined;
-    return {
-      cause: 'timeouts',
-      isClause: true,
-      text:
-        `the election timeout is too short. The leader changed ${timesText(changes.length)} in ${spanText(timeline)}, although ` +
-        (longest > 0 ? `nothing took longer than ${formatMs(longest)}.` : 'the log shows no stall.'),
-      evidence: [
-        isKnown
-          ? `The election timeout is ${formatMs(electionMs)}; etcd's default is ${formatMs(limit)}.`
-          : `With etcd's default of ${formatMs(limit)}, such a delay does not start an election.`,
-      ],
-      steps: [
-        `Raise --election-timeout to at least ${limit} on all members, one member at a time. Keep a longer value`,
-      ],
-    };
-  },
-};
+export function shortTimeouts({ members, changes, limits }: Case): TimeoutCause | undefined {
+  const needed = limits.electionDefault.value;
+  const electionMs = Math.min(...members.flatMap(({ info }) => info.local?.electionMs ?? info.electionMs ?? []));
+  const isKnown = electionMs !== Infinity;
+  const stallMs = longestStallMs(members);
+  // Only a sample each second shows that nothing stood still.
+  const wasWatched = (t: number): boolean =>
+    members.every(({ answered }) =>
+      answered.some((one) => Math.abs(one.t - t) < 2 && one.seconds > 0 && one.seconds < 2),
+    );
+  const isShort = isKnown ? electionMs < needed : changes.length > 1 && changes.every(wasWatched);
+  // Followers wait for one to two timeouts, but several short delays can add up.
+  const tolerated = isKnown ? needed : needed / 2;
+  if (changes.length === 0 || !isShort || stallMs >= tolerated) return undefined;
+  return { id: 'short-timeouts', cause: 'timeouts', measured: isKnown ? electionMs : undefined, needed, stallMs };
+}
 
 /** The longest time for which anything kept a member from sending or answering a heartbeat. */
 function longestStallMs(members: readonly Observed[]): number {

@@ -1,30 +1,33 @@
 /** The shape of a check. */
 import type { Rule } from '../../rule.ts';
 import { type Case, isWatched } from '../case.ts';
-import { namesText } from '../causes/phrases.ts';
 import type { ClusterFacts, EndpointFacts } from '../../../results/diagnosis/facts.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
-import type { Check } from '../../../results/diagnosis/schema.ts';
+import type { Verdict } from '../../../results/run/index.ts';
 
-interface Subject extends Case {
+export interface Subject extends Case {
   readonly facts: ClusterFacts;
   /** The last answer of every member that answered. */
   readonly last: readonly MemberSample[];
 }
 
-type Outcome = Pick<Check, 'verdict' | 'text' | 'isLimited'>;
-
-/** Its id is the name of the check. */
-export type CheckRule = Rule<Subject, Outcome>;
-
-export function outcome(isGood: boolean | undefined, text: string): Outcome {
-  return { verdict: isGood === undefined ? 'inconclusive' : isGood ? 'pass' : 'fail', text };
+export interface Outcome {
+  readonly verdict: Verdict;
+  readonly needed?: number;
+  /** It passes, but its name alone would promise too much. */
+  readonly isLimited?: boolean;
+  /** It would pass, but these members were not read. */
+  readonly unread?: readonly string[];
 }
 
-/** For a check of all members. One member shows a fault, but a pass needs the `subject` of each. */
-export function unlessUnread(found: Outcome, subject: string, unread: readonly string[]): Outcome {
-  if (found.verdict !== 'pass' || unread.length === 0) return found;
-  return outcome(undefined, `Not known: no ${subject} of ${namesText(unread)} was read`);
+/** Its id is the name of the check. */
+export interface CheckRule<Id extends string, Figures = unknown> extends Rule<Subject, Outcome & Figures> {
+  readonly id: Id;
+}
+
+/** `unread` is for a check of all members. One member shows a fault, but a pass needs each. */
+export function passesIf(isGood: boolean, unread: readonly string[] = []): Outcome {
+  return isGood && unread.length > 0 ? { verdict: 'inconclusive', unread } : { verdict: isGood ? 'pass' : 'fail' };
 }
 
 export function lacking(endpoints: readonly EndpointFacts[], fact: keyof EndpointFacts): string[] {

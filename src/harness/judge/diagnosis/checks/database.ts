@@ -1,21 +1,20 @@
 /** Checks of the size and the content of the database. */
 import { isNearQuota } from '../../quota.ts';
-import { countOf, formatBytes, formatCount, formatSeconds, formatShare } from '../../../results/run/index.ts';
 import { quotaShare } from '../case.ts';
+import type { ObjectKind } from '../../../results/diagnosis/facts.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
-import { outcome, unanswered, unlessUnread, type CheckRule } from './check.ts';
+import { passesIf, unanswered, type CheckRule } from './check.ts';
 
-export const quota: CheckRule = {
+export const quota: CheckRule<'room in the database', { measured: number; fileBytes: number; quotaBytes: number }> = {
   id: 'room in the database',
   limit: 'quotaFullShare',
-  check(context) {
+  check(context, needed) {
     const { last, limits } = context;
     const fullest = [...last].sort((a, b) => quotaShare(b) - quotaShare(a))[0];
     if (fullest?.databaseBytes === undefined || fullest.quotaBytes === undefined) return undefined;
-    const share = quotaShare(fullest);
-    const text = `${formatBytes(fullest.databaseBytes)} of ${formatBytes(fullest.quotaBytes)} (${formatShare(share)})`;
-    const hasRoom = !isNearQuota(fullest.databaseBytes, fullest.quotaBytes, limits);
-    return unlessUnread(outcome(hasRoom, text), 'size', unanswered(context));
+    const { databaseBytes: fileBytes, quotaBytes } = fullest;
+    const outcome = passesIf(!isNearQuota(fileBytes, quotaBytes, limits), unanswered(context));
+    return { ...outcome, measured: quotaShare(fullest), needed, fileBytes, quotaBytes };
   },
 };
 
@@ -23,7 +22,7 @@ export const quota: CheckRule = {
 const TREND_S = 600;
 const WARN_AHEAD_S = 7 * 86_400;
 
-export const growth: CheckRule = {
+export const growth: CheckRule<'growth', { leftS: number }> = {
   id: 'growth',
   source: 'assumed: a week is enough time to react',
   check({ timeline: { samples }, last }) {
@@ -35,15 +34,11 @@ export const growth: CheckRule = {
     if (durationS < TREND_S || first?.inUseBytes === undefined || !inUseBytes || !quotaBytes) return undefined;
     const perS = (inUseBytes - first.inUseBytes) / durationS;
     const leftS = perS <= 0 ? Infinity : (quotaBytes - inUseBytes) / perS;
-    const text =
-      leftS === Infinity
-        ? 'The database does not grow'
-        : `At this rate the database is full in ${formatSeconds(Math.round(leftS))}`;
-    return outcome(leftS > WARN_AHEAD_S, text);
+    return { ...passesIf(leftS > WARN_AHEAD_S), leftS };
   },
 };
 
-export const fragmentation: CheckRule = {
+export const fragmentation: CheckRule<'fragmentation', { member: string; measured: number }> = {
   id: 'fragmentation',
   limit: 'fragmentedShare',
   check({ last, limits }, limit) {
@@ -55,12 +50,11 @@ export const fragmentation: CheckRule = {
     const [worst] = known.sort((a, b) => a.share - b.share);
     if (worst === undefined) return undefined;
     const isGood = worst.share >= limit || worst.databaseBytes < limits.fragmentedAbove.value;
-    const text = `${formatShare(worst.share)} of the file of ${worst.member} is in use${isGood ? '' : ': etcdmark runbook defragment'}`;
-    return outcome(isGood, text);
+    return { ...passesIf(isGood), member: worst.member, measured: worst.share, needed: limit };
   },
 };
 
-export const compaction: CheckRule = {
+export const compaction: CheckRule<'compaction', { measured: number; wasCompacted: boolean }> = {
   id: 'compaction',
   limit: 'compactionAge',
   check({ last, facts }, limit) {
@@ -70,29 +64,14 @@ export const compaction: CheckRule = {
     const sinceS = newest > 0 ? newest : Math.min(...last.flatMap(({ startedAtS }) => startedAtS ?? []));
     if (sinceS === Infinity) return undefined;
     const ageS = Math.max(0, facts.atMs / 1_000 - sinceS);
-    const isGood = ageS <= limit;
-    const age = `${formatSeconds(Math.round(ageS))} ago`;
-    const text =
-      newest > 0
-        ? `The history was compacted ${age}`
-        : `The history was not compacted since the members started ${age}`;
-    return outcome(isGood, text);
+    return { ...passesIf(ageS <= limit), measured: ageS, needed: limit, wasCompacted: newest > 0 };
   },
 };
 
 export const OBJECTS = 'objects';
-const SHOWN_KINDS = 5;
 
-export const objects: CheckRule = {
+export const objects: CheckRule<typeof OBJECTS, { kinds: readonly ObjectKind[] }> = {
   id: OBJECTS,
   source: 'counted in etcd',
-  check({ facts: { kinds } }) {
-    if (kinds === undefined) return undefined;
-    const total = kinds.reduce((sum, { count }) => sum + count, 0);
-    const largest = kinds.slice(0, SHOWN_KINDS).map(({ name, count, meanBytes }) => {
-      const size = meanBytes === undefined ? '' : ` of about ${formatBytes(meanBytes)}`;
-      return `${formatCount(count)} ${name}${size}`;
-    });
-    return outcome(true, `${countOf(total, 'object')}: ${largest.join(', ')}`);
-  },
+  check: ({ facts: { kinds } }) => kinds && { verdict: 'pass', kinds },
 };

@@ -1,33 +1,32 @@
 /** Checks of the machines under the members. */
-import { formatBytes, formatMs, formatNumber } from '../../../results/run/index.ts';
-import { namesText } from '../causes/phrases.ts';
+import type { Check } from '../../../results/run/index.ts';
+import { names } from '../case.ts';
 import { longestOf, ofKind } from '../../../results/diagnosis/events.ts';
-import { commitWarning, memberDisks } from '../member-disk.ts';
-import { lacking, outcome, unlessUnread, type CheckRule } from './check.ts';
+import { commitWarning, memberDisks, type MemberDisk } from '../member-disk.ts';
+import { lacking, passesIf, type CheckRule } from './check.ts';
 
-export const diskSpeed: CheckRule = {
+export const diskSpeed: CheckRule<'quick disk', { worst?: MemberDisk; commitWarning?: Check | undefined }> = {
   id: 'quick disk',
   limit: 'walFsyncHealthyP99',
   check(context) {
     const [worst] = memberDisks(context);
-    const unseen = context.members.filter(({ syncs }) => syncs.count === 0).map(({ info }) => info.name);
-    if (worst === undefined || (worst.verdict === 'pass' && unseen.length > 0))
-      return outcome(undefined, `Not known: no WAL syncs of ${namesText(unseen)} were counted`);
-    const { member, verdict, text } = worst;
-    const warning = commitWarning(context);
-    const commits = verdict === 'pass' && warning ? `. ${warning.text}. ${warning.next!.replace(/\.$/, '')}` : '';
-    return { verdict, text: `${member.info.name} has the slowest disk. ${text}${commits}` };
+    const unread = names(context.members.filter(({ syncs }) => syncs.count === 0));
+    if (worst === undefined || (worst.verdict === 'pass' && unread.length > 0))
+      return { verdict: 'inconclusive', unread };
+    const { verdict } = worst;
+    return { verdict, worst, commitWarning: verdict === 'pass' ? commitWarning(context) : undefined };
   },
 };
 
-export const clocks: CheckRule = {
+/** `measured` is in ms. A log does not tell which clock is `behind`. */
+export const clocks: CheckRule<'clocks', { member: string; measured: number; behind?: string }> = {
   id: 'clocks',
   limit: 'clockSkew',
   check({ facts, events }, limit) {
     const drift = longestOf(ofKind(events, 'clock-drift'));
-    if (drift?.ms !== undefined && drift.ms > limit * 1_000) {
-      return outcome(false, `${drift.member} logged that another clock is ${formatMs(drift.ms)} off: check NTP`);
-    }
+    const needed = limit * 1_000;
+    if (drift?.ms !== undefined && drift.ms > needed)
+      return { verdict: 'fail', member: drift.member, measured: drift.ms, needed };
     const known = facts.endpoints.flatMap(({ member, clockAheadS }) =>
       clockAheadS === undefined ? [] : [{ member, clockAheadS }],
     );
@@ -36,37 +35,27 @@ export const clocks: CheckRule = {
     const [behind, ahead] = [sorted[0]!, sorted.at(-1)!];
     const apartS = Math.max(0, ahead.clockAheadS - behind.clockAheadS);
     // Each clock is read in whole seconds.
-    const isGood = apartS <= limit + 1;
-    const text = isGood
-      ? 'The clocks of the members agree'
-      : `The clock of ${ahead.member} is ${formatNumber(apartS)} s ahead of ${behind.member}: set up NTP`;
-    return unlessUnread(outcome(isGood, text), 'clock', lacking(facts.endpoints, 'clockAheadS'));
+    const outcome = passesIf(apartS <= limit + 1, lacking(facts.endpoints, 'clockAheadS'));
+    return { ...outcome, member: ahead.member, behind: behind.member, measured: apartS * 1_000, needed };
   },
 };
 
-export const swap: CheckRule = {
+export const swap: CheckRule<'no swap', { measured: number }> = {
   id: 'no swap',
   source: 'Kubernetes documentation, "Installing kubeadm"',
-  check({ facts: { host } }) {
-    if (host === undefined) return undefined;
-    const text =
-      host.swapBytes === 0 ? 'Swap is off' : `${formatBytes(host.swapBytes)} of swap are on: a swapped etcd pauses`;
-    return outcome(host.swapBytes === 0, text);
-  },
+  check: ({ facts: { host } }) => host && { ...passesIf(host.swapBytes === 0), measured: host.swapBytes },
 };
 
-export const hugePages: CheckRule = {
+export const hugePages: CheckRule<'huge pages', { mode: string }> = {
   id: 'huge pages',
   source: 'Go documentation, "A Guide to the Go Garbage Collector"',
   check({ facts: { host } }) {
     if (host?.hugePages === undefined) return undefined;
-    const isGood = host.hugePages !== 'always';
-    const text = `Transparent huge pages: ${host.hugePages}${isGood ? '' : '. Set madvise, or memory grows and pauses appear'}`;
-    return outcome(isGood, text);
+    return { ...passesIf(host.hugePages !== 'always'), mode: host.hugePages };
   },
 };
 
-export const schedulers: CheckRule = {
+export const schedulers: CheckRule<'I/O scheduler', { disks: readonly { disk: string; scheduler: string }[] }> = {
   id: 'I/O scheduler',
   source: 'field practice: a scheduler that reorders writes delays syncs',
   check({ facts: { host } }) {
@@ -74,10 +63,6 @@ export const schedulers: CheckRule = {
     const wrong = host.schedulers.filter(
       ({ scheduler, isRotational }) => !isRotational && /^(bfq|cfq)$/.test(scheduler),
     );
-    const text = (wrong.length > 0 ? wrong : host.schedulers)
-      .map(({ disk, scheduler }) => `${disk} uses ${scheduler}`)
-      .join(', ');
-    const more = wrong.length > 0 ? ': none or mq-deadline syncs faster on this kind of disk' : '';
-    return outcome(wrong.length === 0, `${text}${more}`);
+    return { ...passesIf(wrong.length === 0), disks: wrong.length > 0 ? wrong : host.schedulers };
   },
 };

@@ -1,8 +1,7 @@
 /** Checks of who can read the data. */
-import { countOf } from '../../../results/run/index.ts';
-import { lacking, outcome, unlessUnread, type CheckRule } from './check.ts';
+import { lacking, passesIf, type CheckRule } from './check.ts';
 
-export const certificates: CheckRule = {
+export const certificates: CheckRule<'certificates', { member: string; days: number; hasExpired: boolean }> = {
   id: 'certificates',
   limit: 'certificateDays',
   check({ facts }, limit) {
@@ -13,63 +12,39 @@ export const certificates: CheckRule = {
       .sort((a, b) => a.days - b.days);
     const [first] = ends;
     if (first === undefined) return undefined;
-    const isGood = first.days >= limit;
-    const when = first.days < 0 ? 'has expired' : `expires in ${countOf(Math.floor(first.days), 'day')}`;
-    const text = `The certificate of ${first.member} ${when}${isGood ? '' : ': etcdmark runbook renew-certificates'}`;
     const withTls = facts.endpoints.filter(({ usesTls }) => usesTls);
-    return unlessUnread(outcome(isGood, text), 'certificate', lacking(withTls, 'certificateEndsAtMs'));
+    const outcome = passesIf(first.days >= limit, lacking(withTls, 'certificateEndsAtMs'));
+    return { ...outcome, ...first, needed: limit, hasExpired: first.days < 0 };
   },
 };
 
 const SECURITY = 'etcd documentation, "Transport security model"';
 
-export const plainHttp: CheckRule = {
+export const plainHttp: CheckRule<'encrypted connections', { exposed: string[] }> = {
   id: 'encrypted connections',
   source: SECURITY,
   check({ facts }) {
     if (facts.endpoints.length === 0) return undefined;
-    const plain = facts.endpoints.filter(({ usesTls, isLoopback }) => !usesTls && !isLoopback);
-    const local = facts.endpoints.filter(({ usesTls }) => !usesTls);
-    const text =
-      plain.length > 0
-        ? `${names(plain)} ${plain.length === 1 ? 'sends' : 'send'} everything unencrypted over the network`
-        : local.length > 0
-          ? 'Plain HTTP, but only on this machine'
-          : 'All members use TLS';
-    return { ...outcome(plain.length === 0, text), isLimited: plain.length === 0 && local.length > 0 };
+    const plain = facts.endpoints.filter(({ usesTls }) => !usesTls);
+    const exposed = plain.filter(({ isLoopback }) => !isLoopback).map(({ member }) => member);
+    return { ...passesIf(exposed.length === 0), exposed, isLimited: exposed.length === 0 && plain.length > 0 };
   },
 };
 
-export const openPort: CheckRule = {
+export const openPort: CheckRule<'closed client port', { exposed: string[] }> = {
   id: 'closed client port',
   source: SECURITY,
   check({ facts }) {
-    const known = facts.endpoints.filter(({ acceptsAnybody }) => acceptsAnybody !== undefined);
-    if (known.length === 0) return undefined;
-    const open = known.filter(({ acceptsAnybody, isLoopback }) => acceptsAnybody === true && !isLoopback);
-    if (open.length === 0 && known.some(({ acceptsAnybody }) => acceptsAnybody)) {
-      return { ...outcome(true, 'Every user of this machine can connect without a certificate'), isLimited: true };
-    }
-    const text =
-      open.length === 0
-        ? 'No member answers others without a certificate'
-        : `${names(open)} ${open.length === 1 ? 'answers' : 'answer'} everybody who reaches the port: set --client-cert-auth, or close it with a firewall`;
-    return unlessUnread(outcome(open.length === 0, text), 'answer', lacking(facts.endpoints, 'acceptsAnybody'));
+    if (facts.endpoints.every(({ acceptsAnybody }) => acceptsAnybody === undefined)) return undefined;
+    const open = facts.endpoints.filter(({ acceptsAnybody }) => acceptsAnybody);
+    const exposed = open.filter(({ isLoopback }) => !isLoopback).map(({ member }) => member);
+    if (exposed.length === 0 && open.length > 0) return { verdict: 'pass', exposed, isLimited: true };
+    return { ...passesIf(exposed.length === 0, lacking(facts.endpoints, 'acceptsAnybody')), exposed };
   },
 };
 
-export const encryption: CheckRule = {
+export const encryption: CheckRule<'encryption at rest'> = {
   id: 'encryption at rest',
   source: 'Kubernetes documentation, "Encrypting data at rest"',
-  check({ facts: { secretsAreEncrypted } }) {
-    if (secretsAreEncrypted === undefined) return undefined;
-    const text = secretsAreEncrypted
-      ? 'Secrets are encrypted'
-      : 'Secrets are stored as plain text: set --encryption-provider-config of kube-apiserver';
-    return outcome(secretsAreEncrypted, text);
-  },
+  check: ({ facts }) => facts.secretsAreEncrypted !== undefined && passesIf(facts.secretsAreEncrypted),
 };
-
-function names(endpoints: readonly { readonly member: string }[]): string {
-  return endpoints.map(({ member }) => member).join(', ');
-}

@@ -3,17 +3,18 @@
  * fit the time to explain, and what takes less than half of that time is no cause.
  */
 import { clauseOf, fullVolumeText, type Reason, type RunCause } from '../../../results/run/index.ts';
+import { causeWords } from '../../../report/wording/diagnosis/answer.ts';
 import { capacity } from '../../capacity.ts';
 import { DISK_METRICS } from '../../disk/members.ts';
 import type { Case } from '../../evidence.ts';
 import { ELECTIONS_METRIC, UNSEEN_METRIC } from '../../members.ts';
 import { isNearQuota } from '../../quota.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../../thresholds.ts';
-import { type Case as MemberCase, caseOf, type CauseRule } from '../case.ts';
-import { answersOf } from '../cause.ts';
+import { type Case as MemberCase, caseOf } from '../case.ts';
+import { applyCauseRules, type CauseRule } from '../cause.ts';
 import { absentMember } from '../causes/absence.ts';
 import { floodingClient } from '../causes/clients.ts';
-import { crawlingMember, starvedMember } from '../causes/cpu.ts';
+import { crawlingMembers, starvedMember } from '../causes/cpu.ts';
 import { slowNetwork } from '../causes/network.ts';
 import { pausedMember } from '../causes/pause.ts';
 import { nearQuota, noSpace } from '../causes/quota.ts';
@@ -52,9 +53,10 @@ export function causeOfRun(context: Case, reasons: readonly Reason[]): RunCause 
   });
   const slowSeconds = caseIn([...spent.samples]);
   const by = (rule: CauseRule, own: Partial<RunCause> = {}, during = slowSeconds): RunCause | undefined => {
-    const [found] = answersOf([rule], during);
+    const [found] = applyCauseRules([rule], during);
     if (found === undefined) return undefined;
-    const { cause, member, text, isClause, evidence, steps } = found;
+    const { cause, member } = found;
+    const { text, isClause, evidence, steps } = causeWords(found, during);
     const [first = '', ...figures] = text.split(/(?<=\.) /);
     const because = (isClause || first.startsWith(member!) ? first : clauseOf(first)).replace(/\.$/, '');
     return {
@@ -62,7 +64,7 @@ export function causeOfRun(context: Case, reasons: readonly Reason[]): RunCause 
       ...(member && cause !== 'quota' && { member }),
       because,
       // A run has a limit of its own, and does not see which member raised an alarm.
-      evidence: [...figures, ...evidence].filter((one) => !/^The limit is|NOSPACE alarm/.test(one)),
+      evidence: [...figures, ...evidence].filter((one) => !/NOSPACE alarm/.test(one)),
       steps: [...steps],
       ...own,
     };
@@ -79,7 +81,7 @@ export function causeOfRun(context: Case, reasons: readonly Reason[]): RunCause 
   const [first = unexplained(context, isSlow), ...others] = [
     ofLoad.some(({ metric }) => !LATENCY_METRIC.test(metric)) && (by(noSpace, ofQuota) ?? by(nearQuota, ofQuota)),
     ofLoad.length > 0 && ownFault(ofRun),
-    by(starvedMember) ?? (!flood && by(crawlingMember)),
+    by(starvedMember) ?? (!flood && by(crawlingMembers)),
     ofLoad.length > 0 && !flood && !explains(ms.generator) && (by(absentMember) ?? by(pausedMember)),
     explains(ms.network) && (addedLinks(ofRun) ?? by(slowNetwork, { steps: [CLOSER] }, caseIn())),
     distantGenerator(ofRun),

@@ -1,0 +1,57 @@
+/** The figures of a diagnosis that no rule judges. */
+import { instantMs, instantText } from '../../../common/base/instant.ts';
+import { definedOf } from '../../../common/base/defined.ts';
+import { longestOf, ofKind, totalOf } from '../../results/diagnosis/events.ts';
+import type { DiagnosisSeries, LogSummary, MemberFigures } from '../../results/diagnosis/schema.ts';
+import type { Timeline } from '../../results/diagnosis/timeline.ts';
+import { longestMs, quantileUnderMs } from '../../results/run/buckets.ts';
+import { isWatched, quotaShare, type Case, type Observed } from './case.ts';
+
+export function summarizeMember({ info, syncs }: Observed, { samples }: Timeline): MemberFigures {
+  const { name, version } = info;
+  const answered = samples.filter(({ member, answerMs }) => member === name && answerMs !== null);
+  const last = answered.at(-1);
+  if (last === undefined) return { name, version, role: isWatched(info) ? 'no answer' : 'unknown' };
+  return {
+    name,
+    version,
+    role: last.isLeader === undefined ? 'unknown' : last.isLeader ? 'leader' : 'follower',
+    slowestAnswerMs: Math.max(...answered.map(({ answerMs }) => answerMs!)) || undefined,
+    syncs: answered.some((sample) => sample.syncs) ? syncs.count : undefined,
+    syncP99UnderMs: quantileUnderMs(syncs, 0.99),
+    longestSyncOverMs: syncs.count === 0 ? undefined : longestMs(syncs),
+    databaseBytes: last.databaseBytes,
+    quotaShare: last.quotaBytes === undefined ? undefined : quotaShare(last),
+  };
+}
+
+export function summarizeSeries({ timeline: { samples }, changes }: Case, startT: number): DiagnosisSeries {
+  return {
+    longestSyncs: samples.flatMap(({ t, member, syncs, source }) =>
+      syncs?.count && !source?.startsWith('saved')
+        ? [{ t: t - startT, member, ms: Math.max(longestMs(syncs), (1_000 * syncs.sumS) / syncs.count) }]
+        : [],
+    ),
+    leaderChanges: changes.map((t) => ({ t: t - startT })),
+  };
+}
+
+/** `logs` is the part of the case that came from logs. */
+export function summarizeLogs(logs: Timeline, { events }: Case): LogSummary {
+  const { startedAt, durationS, logLines = 0, usedLogs = [], isUndated } = logs;
+  const [syncs, requests] = [ofKind(events, 'slow-sync'), ofKind(events, 'slow-request', 'large-read')];
+  const slowest = longestOf(requests);
+  return {
+    lines: logLines,
+    ...(isUndated !== true && {
+      from: startedAt,
+      to: instantText(instantMs(startedAt) + Math.round(durationS * 1_000)),
+    }),
+    used: [...usedLogs],
+    slowSyncs: { count: totalOf(syncs), longestMs: longestOf(syncs)?.ms ?? 0 },
+    lateHeartbeats: totalOf(ofKind(events, 'late-heartbeat')),
+    elections: ofKind(events, 'election').length,
+    slowRequests: { count: totalOf(requests), longestMs: slowest?.ms ?? 0, ...definedOf({ longest: slowest?.text }) },
+    clockDrifts: totalOf(ofKind(events, 'clock-drift')),
+  };
+}

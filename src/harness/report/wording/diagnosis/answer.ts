@@ -1,0 +1,69 @@
+/** Puts the words of the causes together. */
+import { definedOf } from '../../../../common/base/defined.ts';
+import type { Case } from '../../../judge/diagnosis/case.ts';
+import { type CauseRuling, type Explanation, wasItTheDisk } from '../../../judge/diagnosis/cause.ts';
+import type { Answer } from '../../../results/diagnosis/schema.ts';
+import { worded, type Wording } from '../wording.ts';
+import { DISK } from './disk.ts';
+import { ABSENCE, DAMAGE, QUOTA, START } from './outages.ts';
+import { atText, changedText, type Parts, present, spanText } from './phrases.ts';
+import { CLIENTS, CPU, MEMORY, NETWORK, PAUSES, TIMEOUTS } from './slowness.ts';
+import { isNoCause, noCauseWords } from './without-cause.ts';
+
+/** An election is beside the point if the data or the start is at fault. */
+const WITHOUT_CHANGES = { ...DAMAGE, ...QUOTA, ...START };
+const SLOWNESS = { ...DISK, ...CPU, ...MEMORY, ...CLIENTS, ...PAUSES, ...NETWORK, ...TIMEOUTS };
+const CAUSES: Wording<CauseRuling, Parts, Case> = { ...WITHOUT_CHANGES, ...ABSENCE, ...SLOWNESS };
+
+export interface CauseWords {
+  /** A clause without figures or full stop. */
+  readonly because: string;
+  /** The sentences with its figures and the leader changes. */
+  readonly detail: string | undefined;
+  readonly limit: string | undefined;
+  readonly evidence: string[];
+  readonly steps: string[];
+  /** All of a diagnosis's answer. If `isClause`, it continues a sentence such as "Not the disk: ". */
+  readonly text: string;
+  readonly isClause: boolean;
+}
+
+export function causeWords(found: CauseRuling, context: Case): CauseWords {
+  const parts = worded(CAUSES, found, context);
+  const { because, extent = '', opening, limit } = parts;
+  const changes = parts.omitsChanges === true || found.id in WITHOUT_CHANGES ? '' : changedText(context);
+  const detail = parts.detail && `${parts.detail}${changes}.`;
+  const clause = opening === 'capital' ? because.charAt(0).toUpperCase() + because.slice(1) : because;
+  const first = `${opening === 'inconclusive' ? 'Inconclusive: ' : ''}${clause}${extent}${detail ? '' : changes}.`;
+  const text = present([first, detail, parts.remark]).join(' ');
+  const [evidence, steps] = [present(parts.evidence), present(parts.steps)];
+  return { because, detail, limit, evidence, steps, text, isClause: opening === undefined };
+}
+
+export function wordAnswer(found: readonly [Explanation, ...Explanation[]], context: Case): Answer {
+  const [first, ...others] = [explain(found[0], context), ...found.slice(1).map((one) => explain(one, context))];
+  const isDisk = wasItTheDisk(found, context);
+  const opening = isDisk === undefined ? 'The cause: ' : isDisk ? 'Yes, ' : 'Not the disk: ';
+  const named = [first, ...others].filter(({ cause }) => cause !== 'none' && cause !== 'unknown');
+  return {
+    cause: first.cause,
+    ...definedOf({ member: first.member }),
+    text: first.isClause ? opening + first.text : first.text,
+    evidence: [...first.evidence, ...others.map(({ text }) => `Also: ${text}`)],
+    steps: [...new Set([...first.steps, ...others.flatMap(({ steps }) => steps.slice(0, 1))])],
+    causes: named.map(({ cause, member, text }) => ({ cause, ...definedOf({ member }), text })),
+  };
+}
+
+function explain(found: Explanation, whole: Case): Answer & { readonly isClause: boolean } {
+  const { cause, member, episode } = found;
+  const { text, limit, evidence, steps, isClause } = isNoCause(found)
+    ? { ...noCauseWords(found, episode ?? whole), limit: undefined, isClause: false }
+    : causeWords(found, episode ?? whole);
+  const when = episode === undefined ? '' : ` That was ${episodeText(episode)}.`;
+  return { cause, member, text: text + when, evidence: present([limit, ...evidence]), steps, isClause };
+}
+
+function episodeText({ timeline, fromS }: NonNullable<Explanation['episode']>): string {
+  return timeline.isUndated ? 'between the files' : `in the ${spanText(timeline)}${atText(timeline, fromS, 'from')}`;
+}

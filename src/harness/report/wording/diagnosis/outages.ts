@@ -1,0 +1,238 @@
+/** The words for a member that does not run, or refuses writes. */
+import { type OptionChanges, withOptions } from '../../../../common/base/shell.ts';
+import type { Case } from '../../../judge/diagnosis/case.ts';
+import type { AbsenceCause, Silent } from '../../../judge/diagnosis/causes/absence.ts';
+import type { DamageCause } from '../../../judge/diagnosis/causes/damage.ts';
+import type { QuotaCause } from '../../../judge/diagnosis/causes/quota.ts';
+import type { StartCause } from '../../../judge/diagnosis/causes/start.ts';
+import type { Refusal } from '../../../results/diagnosis/events.ts';
+import type { MemberInfo } from '../../../results/diagnosis/schema.ts';
+import type { MemberSample, Timeline } from '../../../results/diagnosis/timeline.ts';
+import { formatBytes, formatSeconds, formatShare } from '../../../results/run/index.ts';
+import type { Wording } from '../wording.ts';
+import { atText, namesText, type Parts, quoteText, spanText, timesText } from './phrases.ts';
+
+const FIND_WHO =
+  'Find out who stopped it: kubectl describe pod, the journal of its unit, or the kernel log for a lack of memory';
+
+export const ABSENCE: Wording<AbsenceCause, Parts, Case> = {
+  'absent-member': ({ silent }) =>
+    silence(silent, 'If its data is lost, replace the member: etcdmark runbook replace-member'),
+  'lost-majority': ({ silent }) => {
+    const parts = silence(silent, 'If most members are lost for good: etcdmark runbook lost-quorum');
+    const because = `the cluster has lost its majority, so it refuses all writes: ${parts.because}`;
+    return { ...parts, because, opening: 'capital', omitsChanges: true };
+  },
+  'restarted-member': ({ member, count }, { timeline }) => ({
+    ...stopped(`${member} was restarted`, 'The start time of its process changed.'),
+    extent: ` ${timesText(count)} in ${spanText(timeline)}`,
+  }),
+  'earlier-restarts': ({ member, count, event }, { timeline }) => ({
+    ...stopped(`${member} was restarted`, event.text !== undefined && quoteText(timeline, event)),
+    extent: ` ${timesText(count)}`,
+  }),
+  'ended-member': ({ member, end, error, restarts }, { timeline }) => ({
+    ...stopped(
+      `${member} ended with ${end.kind === 'crash' ? 'a fatal' : 'an'} error`,
+      quoteText(timeline, error ?? end),
+    ),
+    remark: systemdText(restarts),
+    steps: [error && `Fix what it reports: ${error.text}`, (end.kind === 'crash' || !error) && FIND_WHO],
+  }),
+  'restart-loop': ({ member, backOff }, { timeline }) => ({
+    ...stopped(`${member} is in a restart loop: the kubelet reports CrashLoopBackOff`, quoteText(timeline, backOff)),
+    omitsChanges: true,
+  }),
+  'stopped-member': ({ member, fromS, count, downS, isOver, backOff }, { timeline }) => ({
+    ...stopped(`${member} was stopped`, quoteText(timeline, backOff)),
+    extent:
+      (count === 1 ? atText(timeline, fromS) : ` ${timesText(count)} in ${spanText(timeline)}`) +
+      (downS === 0 ? '' : ` and was down for ${isOver ? '' : 'at least '}${formatSeconds(downS)}`),
+    remark: !isOver && 'Its log ends with a stop.',
+  }),
+  'member-was-down': ({ members, fromS, toS, isUnscraped, refused }, { timeline }) => ({
+    ...stopped(
+      `${namesText(members)} did not answer`,
+      isUnscraped && 'Prometheus could not scrape it, and no member shows that it heard it: it was down or cut off.',
+      ...refused.map((event) => quoteText(timeline, event)),
+    ),
+    extent: ` for at least ${formatSeconds(Math.round(toS - fromS))}${atText(timeline, fromS, 'from')}`,
+  }),
+};
+
+function stopped(because: string, ...evidence: (string | false | undefined)[]): Parts {
+  return { because, opening: 'name', evidence, steps: [FIND_WHO] };
+}
+
+function silence(silent: readonly Silent[], lastResort: string): Parts {
+  const names = silent.map(({ member }) => member).join(' and ');
+  return {
+    because: `${names} ${silent.length === 1 ? 'does' : 'do'} not answer`,
+    opening: 'name',
+    evidence: silent.map(({ endpoint, error = 'no answer' }) => `${endpoint}: ${error}`),
+    steps: [`Look at why etcd does not run on ${names}: its log tells`, lastResort],
+  };
+}
+
+function systemdText(restarts: number): string | false {
+  return restarts > 0 && `systemd has restarted it ${timesText(restarts)}.`;
+}
+
+export const QUOTA: Wording<QuotaCause, Parts, Case> = {
+  'no-space': ({ member, last }) => ({
+    because: 'the database is full, so etcd refuses all writes',
+    opening: 'capital',
+    remark: `${member} raised a NOSPACE alarm.`,
+    evidence: [fileText(last)],
+    steps: ['Free space and clear the alarm: etcdmark runbook recover-space'],
+  }),
+  'was-full': ({ event, fromS, toS, remedy }, { timeline }) => ({
+    because: 'the database was full',
+    opening: 'capital',
+    extent: `${atText(timeline, fromS)}, so etcd refused all writes${atText(timeline, toS, 'until')}`,
+    evidence: [quoteText(timeline, event)],
+    steps: [
+      remedy === 'clear-alarm'
+        ? 'If the alarm is still raised, free space and clear it: etcdmark runbook recover-space'
+        : 'Find the quota that the cluster needs: etcdmark plan',
+    ],
+  }),
+  'near-quota': ({ measured, isFull, last }) => ({
+    because: `the database is ${isFull ? '' : 'almost '}full`,
+    detail: `It uses ${formatShare(measured)} of its quota; at 100% etcd refuses all writes`,
+    evidence: [fileText(last)],
+    steps: ['Free space now: etcdmark runbook recover-space'],
+  }),
+};
+
+function fileText({ databaseBytes, quotaBytes, inUseBytes }: MemberSample): string | undefined {
+  if (databaseBytes === undefined || quotaBytes === undefined) return undefined;
+  const used = inUseBytes === undefined ? '' : `, of which ${formatBytes(inUseBytes)} is in use`;
+  return `The database file has ${formatBytes(databaseBytes)} of ${formatBytes(quotaBytes)}${used}.`;
+}
+
+export const DAMAGE: Wording<DamageCause, Parts, Case> = {
+  'members-differ': ({ member, event }, { timeline }) => ({
+    because: `the data of ${member ?? 'a member'} is corrupt`,
+    opening: 'capital',
+    detail: 'While the CORRUPT alarm is raised, etcd refuses all writes',
+    evidence: [quoteText(timeline, event)],
+    steps: [
+      'Keep a copy of the data directories, and compare the members: etcdctl endpoint hashkv --cluster',
+      ...repairSteps('agrees', member ?? 'the member that differs', memberNamed(timeline, member ?? event?.member)),
+    ],
+  }),
+  'corrupt-files': ({ member, event, isWal }, { timeline }) => ({
+    because: `the ${isWal ? 'WAL' : 'data'} of ${member} is corrupt`,
+    opening: 'capital',
+    detail: 'It cannot run with these files',
+    evidence: [quoteText(timeline, event)],
+    steps: [
+      `Keep a copy of ${directoryText(memberNamed(timeline, member))}`,
+      ...repairSteps('is healthy', member, memberNamed(timeline, member)),
+    ],
+  }),
+  'full-disk': ({ member, event }, { timeline }) => ({
+    because: `the disk of ${member} was full`,
+    evidence: [quoteText(timeline, event)],
+    steps: [`Enlarge the volume of ${member}, or move other data away. Delete no file of etcd`],
+  }),
+  'failing-disk': ({ member, event }, { timeline }) => ({
+    because: `the disk of ${member} failed to read or write`,
+    evidence: [quoteText(timeline, event)],
+    steps: [`Read the kernel log of ${member} for errors of the device: journalctl -k`],
+  }),
+};
+
+function repairSteps(majority: string, name: string, info: Partial<MemberInfo>): string[] {
+  return [
+    `If a majority ${majority}, replace ${name}: ${runbookText('replace-member', info)}`,
+    `Otherwise restore a backup: ${runbookText('restore', info)}`,
+  ];
+}
+
+export const START: Wording<StartCause, Parts, Case> = {
+  'failed-start': ({ member, event, restarts }, { timeline }) => {
+    const [why, ...steps] = event.refusal ? refusals(memberNamed(timeline, member))[event.refusal] : [];
+    const otherwise = [
+      'Fix what its error reports. Keep its data directory',
+      ...(timeline.gaps ?? []).map(({ next }) => next),
+    ];
+    return {
+      because: `${member} does not start${why ? `: ${why}` : ''}`,
+      opening: 'name',
+      remark: systemdText(restarts),
+      evidence: [quoteText(timeline, event)],
+      steps: why ? steps : otherwise,
+    };
+  },
+  'earlier-failed-start': ({ member, event }, { timeline }) => ({
+    because: `${member} did not start${event.refusal ? `: ${refusals({})[event.refusal][0]}` : ''}`,
+    opening: 'name',
+    remark: 'It was started again later.',
+    evidence: [quoteText(timeline, event)],
+    steps: ['Check that it runs now, or give its log since that start: etcdmark diagnose'],
+  }),
+};
+
+function refusals(member: Partial<MemberInfo>): Record<Refusal, [why: string, ...steps: string[]]> {
+  const directory = directoryText(member);
+  const rejoin =
+    member.distribution === 'k3s'
+      ? ['If it should be a member, restart k3s with --server of another server: it joins with an empty data directory']
+      : [
+          `If it should be a member, move ${directory} aside: it must be added again with an empty data directory`,
+          `Add it, here as the third member: ${runbookText('grow 2-to-3', member, { '--add': 'NAME=PEER-URL' })}`,
+        ];
+  return {
+    removed: ['it was removed from the cluster', ...rejoin],
+    unit: [
+      'systemd cannot run it',
+      'Check that the program, the user and the files that its unit names exist: systemctl cat UNIT',
+    ],
+    settings: [
+      'etcd refuses its settings',
+      'Correct the setting that the error names. Its data is not the cause, so keep it',
+    ],
+    'no-data': [
+      'the cluster knows it, but its data directory is empty',
+      `Check that ${directory} is the right one, and that its volume is mounted`,
+      `If its data is lost: ${runbookText('replace-member', member)}`,
+    ],
+    'member-list': [
+      'its name or its list of members does not fit the cluster',
+      'Compare its name and its --initial-cluster with: etcdctl member list',
+    ],
+    join: [
+      'it cannot join the cluster',
+      'Check that it reaches the peer port of the other members, and that they are healthy: etcdmark diagnose',
+    ],
+    version: [
+      'its version does not fit its data or the cluster',
+      'Start the version of etcd that it ran before, or that the other members run',
+    ],
+    'in-use': ['another process has its port or its files', 'Find that process, which is often another etcd: ss -ltnp'],
+    address: [
+      'it should listen on an address that its machine does not have',
+      'Compare --listen-peer-urls and --listen-client-urls with: ip address',
+    ],
+    certificate: [
+      'it cannot load a certificate or its key',
+      'Check that the files exist, belong together, and can be read by the user of etcd',
+    ],
+    access: ['it may not use its files', `Check that ${directory} belongs to the user of etcd, and has the mode 700`],
+  };
+}
+
+function memberNamed({ members }: Timeline, member: string | undefined): Partial<MemberInfo> {
+  return members.find(({ name }) => name === member) ?? {};
+}
+
+function directoryText({ local, dataDirectory }: Partial<MemberInfo>): string {
+  return local?.dataDirectory ?? dataDirectory ?? 'its data directory';
+}
+
+/** On another machine, `runbook` cannot see the distribution by itself. */
+function runbookText(name: string, { distribution }: Partial<MemberInfo>, options: OptionChanges = {}): string {
+  return withOptions(`etcdmark runbook ${name}`, { ...options, '--distribution': distribution ?? false });
+}
