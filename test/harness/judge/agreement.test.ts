@@ -4,9 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { makePlan, observedCluster } from '../../../src/harness/capacity/index.ts';
 import { fleetDocument } from '../../../src/harness/fleet/document.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
-import { findCause } from '../../../src/harness/judge/diagnosis/cause.ts';
-import { verdictOf } from '../../../src/harness/judge/diagnosis/document.ts';
-import { checksOf } from '../../../src/harness/judge/diagnosis/checks.ts';
+import { verdictOf } from '../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
 import {
   adviceForAll,
@@ -22,7 +20,7 @@ import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { addBuckets } from '../../../src/harness/results/run/buckets.ts';
 import { parseRun, type Recommendation, serializeRun, type Verdict } from '../../../src/harness/results/run/index.ts';
 import { GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
-import { durations, timeline } from './diagnosis/support.ts';
+import { checksOf, durations, findCause, timeline } from './diagnosis/support.ts';
 
 const { disk: quickDisk, ...unprobed } = remote;
 
@@ -30,7 +28,7 @@ const watchedWith = (last: Partial<MemberSample>) =>
   timeline({ sample: (_, t) => (t === 60 ? last : { syncs: durations(0, 8) }) });
 
 function diagnosed(check: string, last: Partial<MemberSample>): Verdict | undefined {
-  return checksOf(watchedWith(last), { atMs: 0, endpoints: [] }).find(({ name }) => name === check)?.verdict;
+  return checksOf(watchedWith(last), { atMs: 0, endpoints: [] }).find(({ id }) => id === check)?.verdict;
 }
 
 /** For so many syncs under 8 ms, from 8 to 16 ms, and from 16 to 32 ms. */

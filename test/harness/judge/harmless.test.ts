@@ -8,7 +8,7 @@ import { observedInMetrics } from '../../../src/harness/capacity/apiserver.ts';
 import { makePlan, observedCluster, planSettingsText, presentDatabase } from '../../../src/harness/capacity/index.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { fleetDocument } from '../../../src/harness/fleet/document.ts';
-import { findCause } from '../../../src/harness/judge/diagnosis/cause.ts';
+import { findCause } from '../../../src/harness/report/wording/diagnosis/document.ts';
 import { adviceForAll, pasteText, probeTimeouts, SETTING_FORMATS } from '../../../src/harness/judge/index.ts';
 import { advise } from '../../../src/harness/judge/run.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';

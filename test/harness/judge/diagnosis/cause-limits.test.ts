@@ -1,10 +1,9 @@
 /** Each cause on both sides of its limits. */
 import { describe, expect, it } from 'vitest';
-import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';
 import { event, type Figures, logs, MEMBERS, watch } from './short-watch.ts';
-import { durations, MIB, UNDECIDED_SYNCS } from './support.ts';
+import { durations, findCause, MIB, UNDECIDED_SYNCS } from './support.ts';
 
 type Row = [name: string, before: string, within: number, after: string, beyond: number, (value: number) => Timeline];
 
@@ -55,8 +54,10 @@ describe('a disk', () => {
   ])(TURNS, turns);
 
   it('names the busiest writer only if it writes more than twice what other disks take', () => {
-    const texts = [4.9, 5].map((elsewhere) => findCause(shared(10, 0, elsewhere)).text);
-    expect(texts).toEqual([expect.stringContaining('p10 (process 10)'), expect.stringContaining('They move 10 MiB')]);
+    expect([4.9, 5].map((elsewhere) => findCause(shared(10, 0, elsewhere)))).toMatchObject([
+      { neighbour: { writer: { command: 'p10', pid: 10 } } },
+      { neighbour: { writer: undefined, bytesPerS: 10 * MIB, ownBytesPerS: 0 } },
+    ]);
   });
 });
 
@@ -184,8 +185,8 @@ describe('a pause', () => {
     [2, 1, true],
   ])('of %i members, %i are gone: the majority is lost: %s', (size, gone, isLost) => {
     const others = (name: string) => (name === 'm2' && gone > 1 ? { answerMs: null } : {});
-    const { text } = findCause(watch(() => ({ answerMs: null }), { members: MEMBERS.slice(0, size), others }));
-    expect(text.includes('lost its majority')).toBe(isLost);
+    const { id } = findCause(watch(() => ({ answerMs: null }), { members: MEMBERS.slice(0, size), others }));
+    expect(id).toBe(isLost ? 'lost-majority' : 'absent-member');
   });
 });
 

@@ -1,18 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
-import { durations, MIB, recordings, timeline } from './support.ts';
+import { durations, findCause, MIB, recordings, timeline } from './support.ts';
 
 const local = { pid: 7, disks: ['sda'], dataDirectory: '/var/lib/etcd' };
 const onThisMachine = timeline().members.map((member, i) => (i === 0 ? { ...member, local } : member));
 
 describe('the cause', () => {
   it('is none in a healthy cluster', () => {
-    const { cause, text } = findCause(timeline());
-    expect(cause).toBe('none');
-    expect(text).toBe(
-      'Nothing was wrong in 60 s. The leader did not change, and 99% of the WAL syncs took under 2 ms.',
-    );
+    expect(findCause(timeline())).toMatchObject({ id: 'healthy', cause: 'none', syncUnderMs: 2, stops: [] });
   });
 
   const slowSyncs = (member: string, t: number): Partial<MemberSample> =>
@@ -23,8 +18,7 @@ describe('the cause', () => {
   it('is the disk whose syncs are slow', () => {
     const answer = findCause(timeline({ sample: slowSyncs }));
     expect(answer).toMatchObject({ cause: 'disk', member: 'etcd-1' });
-    expect(answer.text).toMatch(/^Yes, the disk of etcd-1 .* over 512 ms .*the leader changed once/);
-    expect(answer.evidence.join()).toContain('Right before the leader changed, a WAL sync on etcd-1 took over');
+    expect(answer).toMatchObject({ isDisk: true, changesAfterStalls: 1, disk: { verdict: 'fail' } });
   });
 
   it('is a neighbour that writes to the same disk, by name', () => {
@@ -39,7 +33,7 @@ describe('the cause', () => {
       }),
     );
     expect(answer).toMatchObject({ cause: 'disk-neighbour', member: 'etcd-1' });
-    expect(answer.text).toContain('containerd (process 12) writes 170 MiB a second');
+    expect(answer).toMatchObject({ neighbour: { writer: { command: 'containerd', pid: 12, bytesPerS: 170 * MIB } } });
   });
 
   it('is the processor if a limit stops the member, although its syncs are slow too', () => {
@@ -51,7 +45,7 @@ describe('the cause', () => {
       }),
     );
     expect(answer).toMatchObject({ cause: 'cpu', member: 'etcd-1' });
-    expect(answer.text).toContain('80% of the time');
+    expect([answer.id, answer.measured]).toEqual(['throttled-member', expect.closeTo(0.8)]);
   });
 
   it('is the processor of a member elsewhere if its answers and its syncs are slow', () => {
@@ -99,7 +93,7 @@ describe('the cause', () => {
       }),
     );
     expect(answer).toMatchObject({ cause: 'pause', member: 'etcd-1' });
-    expect(answer.text).toBe('Not the disk: etcd-1 stood still for 1.9 s, and the leader changed once in 60 s.');
+    expect(answer).toMatchObject({ isDisk: false, count: 1, measured: 1_900, changesAfterPauses: 1 });
   });
 
   it('is no pause of a member if this program itself was late', () => {
@@ -118,17 +112,18 @@ describe('the cause', () => {
     const restarted = timeline({
       sample: (member, t) => (member === 'etcd-2' && t === 30 ? { isRestarted: true } : {}),
     });
-    expect(findCause(restarted).text).toBe('etcd-2 was restarted once in 60 s.');
+    expect(findCause(restarted)).toMatchObject({ id: 'restarted-member', member: 'etcd-2', count: 1 });
   });
 
   const silent = (names: readonly string[], fromS: number) => (member: string, t: number) =>
     names.includes(member) && t > fromS ? { answerMs: null, error: 'refused' } : {};
 
   it('is the lost majority if two of three members do not answer', () => {
-    const { cause, text, steps } = findCause(timeline({ sample: silent(['etcd-2', 'etcd-3'], 0) }));
-    expect(cause).toBe('pause');
-    expect(text).toMatch(/^The cluster has lost its majority, .*: etcd-2 and etcd-3 do not answer\.$/);
-    expect(steps.join()).toContain('runbook lost-quorum');
+    expect(findCause(timeline({ sample: silent(['etcd-2', 'etcd-3'], 0) }))).toMatchObject({
+      id: 'lost-majority',
+      cause: 'pause',
+      silent: [{ member: 'etcd-2' }, { member: 'etcd-3' }],
+    });
   });
 
   it('is no lost majority while a member without metrics gets its reads confirmed', () => {
@@ -141,15 +136,15 @@ describe('the cause', () => {
   it('is unknown while a member has been silent for a moment only', () => {
     expect(findCause(timeline({ sample: silent(['etcd-2'], 58) }))).toMatchObject({
       cause: 'unknown',
-      text: 'Inconclusive: etcd-2 did not answer at the end.',
+      id: 'silent-at-the-end',
+      on: ['etcd-2'],
     });
   });
 
   it('is unknown, and no missing member, if the others hear one that cannot be read', () => {
     const isHidden = silent(['etcd-2'], 0);
     const hidden = timeline({ sample: (member, t) => ({ heardBytes: { a1: 900 }, ...isHidden(member, t) }) });
-    const { cause, text } = findCause(hidden);
-    expect([cause, text]).toEqual(['unknown', expect.stringContaining('hear etcd-2, but it cannot be read from here')]);
+    expect(findCause(hidden)).toMatchObject({ id: 'hidden-members', cause: 'unknown', silent: [{ member: 'etcd-2' }] });
     // etcd goes on to report round trips to a member that is gone.
     const gone = timeline({ sample: (member, t) => ({ roundTrips: { a1: durations(1, 1) }, ...isHidden(member, t) }) });
     expect(findCause(gone).cause).toBe('pause');
@@ -192,7 +187,13 @@ describe('the cause', () => {
   it('is a pause that was not over when the watch ended', () => {
     const paused = (member: string, t: number): Partial<MemberSample> =>
       member === 'etcd-1' && t === 60 ? { answerMs: null, silentMs: 3_000 } : {};
-    expect(findCause(timeline({ sample: paused })).text).toBe('Not the disk: etcd-1 stood still for 3 s.');
+    expect(findCause(timeline({ sample: paused }))).toMatchObject({
+      id: 'paused-member',
+      member: 'etcd-1',
+      count: 1,
+      measured: 3_000,
+      isDisk: false,
+    });
   });
 
   it('is the timeouts if the leader changes without a delay that the defaults would notice', () => {
@@ -201,7 +202,7 @@ describe('the cause', () => {
     const members = onThisMachine.map((member, i) =>
       i === 0 ? { ...member, local: { ...local, electionMs: 50 } } : member,
     );
-    expect(findCause(timeline({ members, sample: changes })).evidence.join()).toContain('50 ms');
+    expect(findCause(timeline({ members, sample: changes }))).toMatchObject({ cause: 'timeouts', measured: 50 });
   });
 
   it('is unknown if the leader changed once without any trace', () => {
@@ -210,7 +211,7 @@ describe('the cause', () => {
 
   it('is the quota if the database is almost full, or an alarm is raised', () => {
     expect(findCause(timeline({ sample: () => ({ databaseBytes: 1_900 * MIB }) })).cause).toBe('quota');
-    expect(findCause(timeline({ sample: () => ({ alarms: ['NOSPACE'] }) })).text).toContain('refuses all writes');
+    expect(findCause(timeline({ sample: () => ({ alarms: ['NOSPACE'] }) })).id).toBe('no-space');
   });
 
   it('is a client that reads without end, or does not read its watch', () => {
@@ -221,7 +222,7 @@ describe('the cause', () => {
   it('is a pause of all members if heartbeats were late too, and unknown if only their answers were', () => {
     const stalls = (lateHeartbeats: number) =>
       timeline({ sample: (_, t) => (t % 2 === 0 ? { answerMs: 1_300, lateHeartbeats } : {}) });
-    expect(findCause(stalls(2)).text).toBe('Not the disk: all 3 members stood still 30 times, for up to 1.3 s.');
+    expect(findCause(stalls(2))).toMatchObject({ isTogether: true, count: 30, measured: 1_300, isDisk: false });
     expect(findCause(stalls(0)).cause).toBe('unknown');
   });
 
@@ -254,20 +255,19 @@ describe('the cause', () => {
 
   it('names every member that paused', () => {
     const both = timeline({ sample: (member, t) => (member === `etcd-${t / 25}` ? { answerMs: 3_000 } : {}) });
-    expect(findCause(both).text).toContain('etcd-1 and etcd-2 stood still twice');
+    expect(findCause(both)).toMatchObject({ count: 2, paused: [{ member: 'etcd-1' }, { member: 'etcd-2' }] });
   });
 
   it('is the corrupt member, before all else', () => {
     const answer = findCause(
       timeline({ sample: () => ({ alarms: ['NOSPACE', 'CORRUPT'], alarmedIds: { CORRUPT: 'a2' } }) }),
     );
-    expect(answer).toMatchObject({ cause: 'corrupt', member: 'etcd-3' });
-    expect(answer.steps.join()).toMatch(/replace-member.*runbook restore/);
+    expect(answer).toMatchObject({ id: 'members-differ', cause: 'corrupt', member: 'etcd-3' });
   });
 
   it('is unknown without metrics', () => {
-    const { cause, steps } = findCause(timeline({ sample: () => ({ metricsError: '/metrics answers 404' }) }));
-    expect([cause, ...steps]).toEqual(['unknown', expect.stringContaining('--metrics-endpoints')]);
+    const { cause, remedy } = findCause(timeline({ sample: () => ({ metricsError: '/metrics answers 404' }) }));
+    expect([cause, remedy]).toEqual(['unknown', 'metrics-endpoints']);
   });
 
   it('is unknown if no member could be read', () => {

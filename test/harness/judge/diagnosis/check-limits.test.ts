@@ -1,15 +1,14 @@
 /** Each check on both sides of its limits. */
 import { expect, it } from 'vitest';
-import { checksOf } from '../../../../src/harness/judge/diagnosis/checks.ts';
 import type { ClusterFacts, EndpointFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
 import type { Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { event, type Figures, logs, MEMBERS, watch } from './short-watch.ts';
-import { MIB } from './support.ts';
+import { checksOf, MIB } from './support.ts';
 
 const DAY_S = 86_400;
 const healthy = watch(() => ({}));
 const verdictOf = (name: string, timeline: Timeline, facts: Partial<ClusterFacts> = {}) =>
-  checksOf(timeline, { atMs: 1_000_000, endpoints: [], kinds: [], ...facts }).find((one) => one.name === name)?.verdict;
+  checksOf(timeline, { atMs: 1_000_000, endpoints: [], kinds: [], ...facts }).find((one) => one.id === name)?.verdict;
 
 /** The last of the members differs. */
 const last = (own: Figures, usual: Figures = {}): Timeline =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { checksOf } from '../../../../src/harness/judge/diagnosis/checks.ts';
+import type { CheckRuling } from '../../../../src/harness/judge/diagnosis/checks.ts';
 import type { ClusterFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
-import { durations, MIB, timeline } from './support.ts';
+import { checksOf, durations, MIB, timeline } from './support.ts';
 
 const DAY_MS = 86_400_000;
 const NOW_MS = Date.parse('2026-12-17T09:48:00Z');
@@ -25,10 +25,8 @@ const healthy = timeline({
   sample: () => ({ compactedAtS: NOW_MS / 1_000 - 100, appliedIndex: 1_000, inUseBytes: 90 * MIB }),
 });
 
-const failed = (facts: Partial<ClusterFacts> = {}, watched = healthy): string[] =>
-  checksOf(watched, { ...FACTS, ...facts })
-    .filter(({ verdict }) => verdict !== 'pass')
-    .map(({ name, text }) => `${name}: ${text}`);
+const failed = (facts: Partial<ClusterFacts> = {}, watched = healthy): CheckRuling[] =>
+  checksOf(watched, { ...FACTS, ...facts }).filter(({ verdict }) => verdict !== 'pass');
 
 describe('the checks', () => {
   it('all pass in a healthy cluster, and each has its source', () => {
@@ -38,26 +36,26 @@ describe('the checks', () => {
     expect(checks.every(({ source }) => source.length > 5)).toBe(true);
   });
 
-  it.each<[string, Partial<ClusterFacts>, RegExp]>([
+  it.each<[string, Partial<ClusterFacts>, object]>([
     [
       'a certificate',
       { endpoints: [{ member: 'etcd-1', ...secure, certificateEndsAtMs: inDays(12.5) }] },
-      /^certificates: .*expires in 12 days/,
+      { id: 'certificates', days: 12.5, hasExpired: false },
     ],
     [
       'a certificate that has expired',
       { endpoints: [{ member: 'etcd-1', ...secure, certificateEndsAtMs: inDays(-1) }] },
-      /has expired/,
+      { id: 'certificates', hasExpired: true },
     ],
     [
       'plain HTTP',
       { endpoints: [{ member: 'etcd-2', usesTls: false, isLoopback: false }] },
-      /^encrypted connections: etcd-2 sends/,
+      { id: 'encrypted connections', exposed: ['etcd-2'] },
     ],
     [
       'an open port',
       { endpoints: [{ member: 'etcd-2', ...secure, acceptsAnybody: true }] },
-      /^closed client port: etcd-2 answers everybody/,
+      { id: 'closed client port', exposed: ['etcd-2'] },
     ],
     [
       'clocks',
@@ -67,36 +65,37 @@ describe('the checks', () => {
           { member: 'b', ...secure, clockAheadS: 9.2 },
         ],
       },
-      /^clocks: .*b is 9 s ahead of a/,
+      { id: 'clocks', member: 'b', behind: 'a', measured: 9_000 },
     ],
-    ['Secrets in plain text', { secretsAreEncrypted: false }, /^encryption at rest/],
-    ['swap', { host: { ...FACTS.host!, swapBytes: MIB } }, /^no swap/],
-    ['huge pages', { host: { ...FACTS.host!, hugePages: 'always' } }, /^huge pages/],
+    ['Secrets in plain text', { secretsAreEncrypted: false }, { id: 'encryption at rest' }],
+    ['swap', { host: { ...FACTS.host!, swapBytes: MIB } }, { id: 'no swap' }],
+    ['huge pages', { host: { ...FACTS.host!, hugePages: 'always' } }, { id: 'huge pages' }],
     [
       'a scheduler',
       { host: { ...FACTS.host!, schedulers: [{ disk: 'sda', scheduler: 'bfq', isRotational: false }] } },
-      /^I\/O scheduler: sda uses bfq/,
+      { id: 'I/O scheduler', disks: [{ disk: 'sda', scheduler: 'bfq' }] },
     ],
   ])('find %s', (_, facts, expected) => {
-    expect(failed(facts)).toEqual([expect.stringMatching(expected)]);
+    expect(failed(facts)).toMatchObject([{ verdict: 'fail', ...expected }]);
   });
 
   it('find a short election timeout and a slow disk', () => {
     const members = healthy.members.map((member) => ({ ...member, local: { pid: 7, disks: [], electionMs: 50 } }));
     const slow = timeline({ members, sample: () => ({ syncs: durations(100, 64) }) });
-    expect(failed({}, slow)).toEqual([
-      expect.stringMatching(/^election timeout: .*etcd-1 is 50 ms: .*default is 1 s/),
-      expect.stringMatching(/^quick disk: etcd-1 has the slowest disk. 1% of its WAL syncs take over 32 ms/),
+    expect(failed({}, slow)).toMatchObject([
+      { id: 'election timeout', member: 'etcd-1', measured: 50, needed: 1_000 },
+      {
+        id: 'quick disk',
+        worst: { member: { info: { name: 'etcd-1' } }, finding: { id: 'slow-p99', figure: 'syncs' } },
+      },
     ]);
   });
 
   it('do not miss a compaction while the members have just started', () => {
     const startedAgo = (seconds: number) =>
       timeline({ sample: () => ({ compactedAtS: 0, startedAtS: NOW_MS / 1_000 - seconds }) });
-    expect(failed({}, startedAgo(60))).toEqual([expect.stringMatching(/^stable leader: Not known/)]);
-    expect(failed({}, startedAgo(7_200))).toEqual([
-      'compaction: The history was not compacted since the members started 2 h ago',
-    ]);
+    expect(failed({}, startedAgo(60))).toMatchObject([{ id: 'stable leader', verdict: 'inconclusive' }]);
+    expect(failed({}, startedAgo(7_200))).toMatchObject([{ id: 'compaction', wasCompacted: false, measured: 7_200 }]);
   });
 
   it('find an even number of members, different versions, a follower behind, fragmentation and an old compaction', () => {
@@ -109,7 +108,7 @@ describe('the checks', () => {
         compactedAtS: NOW_MS / 1_000 - 7_200,
       }),
     });
-    expect(failed({}, watched).map((text) => text.split(':')[0])).toEqual([
+    expect(failed({}, watched).map(({ id }) => id)).toEqual([
       'odd number of members',
       'one version',
       'followers keep up',
@@ -121,19 +120,19 @@ describe('the checks', () => {
 
 it('counts the leader changes before the watch', () => {
   const watched = timeline({ sample: () => ({ leadersSeen: 5, startedAtS: NOW_MS / 1_000 - 300 }) });
-  expect(failed({}, watched)).toEqual(['stable leader: 4 leader changes since the members started 5 min ago']);
+  expect(failed({}, watched)).toMatchObject([{ id: 'stable leader', verdict: 'fail', count: 4, upS: 300 }]);
 });
 
 it('does not call plain HTTP on this machine encrypted or closed', () => {
   const endpoints = [{ member: 'etcd-1', usesTls: false, isLoopback: true, acceptsAnybody: true }];
   const limited = checksOf(healthy, { ...FACTS, endpoints }).filter(({ isLimited }) => isLimited);
-  expect(limited.map(({ name }) => name)).toEqual(['encrypted connections', 'closed client port']);
+  expect(limited.map(({ id }) => id)).toEqual(['encrypted connections', 'closed client port']);
 });
 
 it('does not say that the clocks agree if one was not read', () => {
   const endpoints = [FACTS.endpoints[0]!, { member: 'etcd-2', usesTls: true, isLoopback: false }];
-  const clocks = checksOf(timeline(), { ...FACTS, endpoints }).find(({ name }) => name === 'clocks');
-  expect(clocks).toMatchObject({ verdict: 'inconclusive', text: 'Not known: no clock of etcd-2 was read' });
+  const clocks = checksOf(timeline(), { ...FACTS, endpoints }).find(({ id }) => id === 'clocks');
+  expect(clocks).toMatchObject({ verdict: 'inconclusive', unread: ['etcd-2'] });
 });
 
 it.each(['one version', 'followers keep up', 'room in the database', 'certificates', 'closed client port'])(
@@ -148,7 +147,7 @@ it.each(['one version', 'followers keep up', 'room in the database', 'certificat
     const members = [...whole.members, { name: 'silent', endpoint: 'silent:2379' }];
     const endpoints = [...FACTS.endpoints, { member: 'silent', usesTls: true, isLoopback: false }];
     const [before, after] = [checksOf(whole, FACTS), checksOf({ ...whole, members }, { ...FACTS, endpoints })];
-    expect(before.find(({ name }) => name === check)?.verdict).toBe('pass');
-    expect(after.find(({ name }) => name === check)?.text).toMatch(/^Not known: no \w+ of silent was read$/);
+    expect(before.find(({ id }) => id === check)?.verdict).toBe('pass');
+    expect(after.find(({ id }) => id === check)).toMatchObject({ verdict: 'inconclusive', unread: ['silent'] });
   },
 );

@@ -3,12 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { alerts } from '../../../../src/harness/diagnose/alerts.ts';
-import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
-import { checksOf } from '../../../../src/harness/judge/diagnosis/checks.ts';
 import { DEFAULT_THRESHOLDS, LIMIT_NAMES } from '../../../../src/harness/judge/index.ts';
 import { limitOption } from '../../../../src/harness/tasks/limit-option.ts';
 import { runCli } from '../../../support/cli.ts';
-import { durations, MIB, recordings, timeline } from './support.ts';
+import { checksOf, durations, findCause, MIB, recordings, timeline } from './support.ts';
 
 const FACTS = { atMs: Date.parse('2026-12-17T09:48:00Z'), endpoints: [], kinds: [] };
 const ETCD_DEFAULTS = ['heartbeatDefault', 'electionDefault'];

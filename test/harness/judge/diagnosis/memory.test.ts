@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
-import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample } from '../../../../src/harness/results/diagnosis/timeline.ts';
-import { MIB, timeline } from './support.ts';
+import { findCause, MIB, timeline } from './support.ts';
 
 const faults = (majorFaults: number) => ({ process: { isStopped: false, majorFaults } });
 const resident = (mib: number) => ({ residentBytes: mib * MIB, inUseBytes: 600 * MIB });

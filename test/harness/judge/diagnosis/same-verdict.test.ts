@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { readingOf, type Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
 import { sampleBetween } from '../../../../src/harness/diagnose/changes.ts';
-import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
-import { checksOf } from '../../../../src/harness/judge/diagnosis/checks.ts';
+import { caseOf } from '../../../../src/harness/judge/diagnosis/case.ts';
+import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';
 import { judgeP99 } from '../../../../src/harness/judge/disk/percentile.ts';
 import { serverStats } from '../../../../src/harness/runner/metrics/changes.ts';
-import { timeline } from './support.ts';
+import { checksOf, findCause, timeline } from './support.ts';
 
 /** The slow syncs lie in the bucket that ends at `underMs`, all others in the first. */
 function reading(count: number, slow: number, underMs: number): Reading {
@@ -33,9 +33,7 @@ it.each([
     sample: (_, t) => (t === 1 ? sampleBetween(before, after) : { syncs: addBuckets([]) }),
   });
   expect(judgeP99(serverStats([[before, after]], 1).walFsyncMs, 10).verdict).toBe(verdict);
-  expect(checksOf(watched, { atMs: 0, endpoints: [] }).find(({ name }) => name === 'quick disk')?.verdict).toBe(
-    verdict,
-  );
+  expect(checksOf(watched, { atMs: 0, endpoints: [] }).find(({ id }) => id === 'quick disk')?.verdict).toBe(verdict);
   expect(findCause(watched).cause).toBe(cause);
 });
 
@@ -43,8 +41,9 @@ it('the first leader that a restarted member sees is no leader change, in the an
   const watched = timeline({
     sample: (member, t) => (member === 'etcd-3' && t === 9 ? { isRestarted: true, leaderChanges: 1 } : {}),
   });
-  expect(findCause(watched).text).toBe('etcd-3 was restarted once in 60 s.');
+  expect(findCause(watched)).toMatchObject({ id: 'restarted-member', member: 'etcd-3', count: 1 });
+  expect(caseOf(watched, DEFAULT_THRESHOLDS).changes).toEqual([]);
   expect(checksOf(watched, { atMs: 0, endpoints: [] })).toContainEqual(
-    expect.objectContaining({ verdict: 'pass', text: '0 leader changes since the members started 24 h ago' }),
+    expect.objectContaining({ id: 'stable leader', verdict: 'pass', count: 0, upS: 86_400 }),
   );
 });

@@ -1,7 +1,6 @@
 /** What logs, scrapes and a live watch say together. */
 import { describe, expect, it } from 'vitest';
 import { caseOf } from '../../../../src/harness/judge/diagnosis/case.ts';
-import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberEvent } from '../../../../src/harness/results/diagnosis/events.ts';
 import { incidentOf } from '../../../../src/harness/judge/diagnosis/incident.ts';
 import { mergeTimelines } from '../../../../src/harness/judge/diagnosis/merge.ts';
@@ -9,7 +8,7 @@ import type { MemberSample, Timeline } from '../../../../src/harness/results/dia
 import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';
 import { event, logs, MEMBERS, watch } from './short-watch.ts';
-import { durations, MIB, UNDECIDED_SYNCS } from './support.ts';
+import { durations, findCause, MIB, UNDECIDED_SYNCS } from './support.ts';
 
 /** These figures in the sixth second of m1. */
 const once = (figures: Partial<MemberSample>, ...events: MemberEvent[]): Timeline => ({
@@ -20,7 +19,7 @@ const always = (figures: Partial<MemberSample>, ...events: MemberEvent[]): Timel
   ...watch(() => figures),
   events,
 });
-const causesOf = (timeline: Timeline) => findCause(timeline).causes?.map(({ cause, member }) => `${cause} ${member}`);
+const causesOf = (timeline: Timeline) => findCause(timeline).causes.map(({ cause, member }) => `${cause} ${member}`);
 
 describe('merged sources', () => {
   const later = { ...once({}, event('warning', 2, { endT: 3 })), startedAt: '1970-01-01T00:01:40.000Z' };
@@ -155,7 +154,7 @@ describe('the causes', () => {
   ])('of a long log start with the episode that had most %s', (_, more) => {
     const events = [event('crash', 100), event('large-read', 5000, { ms: 2000 }), event('warning', 100), more];
     const early = [event('slow-sync', 100, { ms: 1500, member: 'm2' })];
-    expect(causesOf({ ...logs(...early, ...events), durationS: 9000 })?.[0]).toBe('clients m1');
+    expect(causesOf({ ...logs(...early, ...events), durationS: 9000 })[0]).toBe('clients m1');
   });
 });
 

@@ -2,6 +2,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
+import { caseOf } from '../../../../src/harness/judge/diagnosis/case.ts';
+import { findCauses, wasItTheDisk, type Explanation } from '../../../../src/harness/judge/diagnosis/cause.ts';
+import { checkCluster, type CheckRuling } from '../../../../src/harness/judge/diagnosis/checks.ts';
+import { DEFAULT_THRESHOLDS } from '../../../../src/harness/judge/thresholds.ts';
+import type { ClusterFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
 import type { Buckets } from '../../../../src/harness/results/run/buckets.ts';
 import type { MachineSample, MemberSample, Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../../../../src/harness/results/diagnosis/schema.ts';
@@ -9,6 +14,21 @@ import type { MemberInfo } from '../../../../src/harness/results/diagnosis/schem
 const SECONDS = 60;
 const NAMES = ['etcd-1', 'etcd-2', 'etcd-3'] as const;
 export const MIB = 1_048_576;
+
+/** The best explanation, with all named causes and the answer to "Was it the disk?". */
+export function findCause(
+  watched: Timeline,
+  limits = DEFAULT_THRESHOLDS,
+): Explanation & { causes: Explanation[]; isDisk: boolean | undefined } {
+  const context = caseOf(watched, limits);
+  const found = findCauses(context);
+  const causes = found.filter(({ cause }) => cause !== 'none' && cause !== 'unknown');
+  return { ...found[0], causes, isDisk: wasItTheDisk(found, context) };
+}
+
+export function checksOf(watched: Timeline, facts: ClusterFacts, limits = DEFAULT_THRESHOLDS): CheckRuling[] {
+  return checkCluster(caseOf(watched, limits), facts);
+}
 
 /** `count` durations in the bucket of etcd's histogram that ends at `underMs`. */
 export function durations(count: number, underMs: number): Buckets {

@@ -1,10 +1,9 @@
 /** No bad evidence gets lost in a diagnosis, whichever source it comes from. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample } from '../../../../src/harness/results/diagnosis/timeline.ts';
-import { A, B, fromFiles, histogram } from '../../diagnose/support.ts';
-import { durations, MIB, timeline, UNDECIDED_SYNCS } from './support.ts';
+import { fromFiles, histogram } from '../../diagnose/support.ts';
+import { durations, findCause, MIB, timeline, UNDECIDED_SYNCS } from './support.ts';
 
 type Fault = (member: string, t: number) => Partial<MemberSample>;
 const on =
@@ -46,8 +45,8 @@ describe.each(Object.entries(OF_DISK))('%s on one member', (_, fault) => {
         fc.subarray([...HARMLESS, OTHERS.clients, OTHERS.quota, OTHERS.cpu]),
         fc.constantFrom(undefined, 'prometheus' as const),
         (more, source) => {
-          const { cause, member, text } = diagnosed([...more, fault], source);
-          expect([cause, member, text]).toEqual(['disk', 'etcd-2', expect.stringMatching(/^Yes, the disk/)]);
+          const { cause, member, isDisk } = diagnosed([...more, fault], source);
+          expect([cause, member, isDisk]).toEqual(['disk', 'etcd-2', true]);
         },
       ),
       { numRuns: 30 },
@@ -55,9 +54,12 @@ describe.each(Object.entries(OF_DISK))('%s on one member', (_, fault) => {
 
   it('are listed after the lack of CPU time that can explain them', () => {
     const starved = on('etcd-2', () => ({ answerMs: 300, process: { isStopped: false, throttledS: 0.8 } }));
-    const { text, causes } = diagnosed([fault, starved]);
-    expect(text).toMatch(/^The cause: etcd-2 gets too little/);
-    expect(causes?.map(({ cause }) => cause)).toEqual(['cpu', 'disk']);
+    const { isDisk, causes } = diagnosed([fault, starved]);
+    expect(isDisk).toBeUndefined();
+    expect(causes).toMatchObject([
+      { cause: 'cpu', member: 'etcd-2' },
+      { cause: 'disk', doubt: 'consequence' },
+    ]);
   });
 });
 
@@ -65,16 +67,16 @@ it('lists every cause, and says "not the disk" only if all disks passed', () =>
   fc.assert(
     fc.property(fc.subarray(Object.entries(OTHERS), { minLength: 1 }), fc.boolean(), (planted, isDoubtful) => {
       const near = isDoubtful ? [on('etcd-2', () => ({ syncs: UNDECIDED_SYNCS }))] : [];
-      const { text, causes = [] } = diagnosed([...near, ...planted.map(([, fault]) => fault)]);
+      const { isDisk, causes } = diagnosed([...near, ...planted.map(([, fault]) => fault)]);
       expect(causes.map(({ cause }) => cause).sort()).toEqual(planted.map(([cause]) => cause).sort());
-      if (isDoubtful) expect(text).not.toContain('Not the disk');
+      expect(isDisk).toBe(isDoubtful ? undefined : false);
     }),
     { numRuns: 30 },
   ));
 
 it('does not blame an unknown election timeout beside syncs of up to 512 ms', () => {
   const { causes } = diagnosed([HARMLESS[0]!, () => ({ syncs: durations(3, 512) })]);
-  expect(causes?.map(({ cause }) => cause)).toEqual(['disk']);
+  expect(causes.map(({ cause }) => cause)).toEqual(['disk']);
 });
 
 it('finds one slow file among any number of healthy ones, and passes none without syncs', () =>
@@ -87,9 +89,7 @@ it('finds one slow file among any number of healthy ones, and passes none withou
     { numRuns: 5 },
   ));
 
-it('names the members that a pass does not cover', async () => {
-  const ids = `etcd_server_id{server_id="${A}"} 1\netcd_network_peer_received_bytes_total{From="${B}"} 9\n`;
-  const { text, evidence } = await fromFiles('metrics', ids + histogram({ 1: 1_000 }));
-  expect(text).toMatch(/^Nothing was wrong on m1.log in/);
-  expect(evidence.join()).toContain(`Not seen: member ${B}`);
+it('names the members that a pass does not cover', () => {
+  const heard = timeline({ sample: () => ({ heardBytes: { b7: 9 } }) });
+  expect(findCause(heard)).toMatchObject({ id: 'healthy', unseenPeers: ['b7'] });
 });

@@ -1,12 +1,11 @@
 /** An hour of a member in which a tenth of the syncs, or of the commits, are slow for some minutes: far under 1 % of all. */
 import { describe, expect, it } from 'vitest';
 import type { Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
-import { findCause } from '../../../../src/harness/judge/diagnosis/cause.ts';
 import { judgeRun } from '../../../../src/harness/judge/index.ts';
 import { addBuckets, type Buckets } from '../../../../src/harness/results/run/buckets.ts';
 import { parseRun, serializeRun } from '../../../../src/harness/results/run/index.ts';
 import { serverStats } from '../../../../src/harness/runner/metrics/changes.ts';
-import { durations, timeline } from '../diagnosis/support.ts';
+import { durations, findCause, timeline } from '../diagnosis/support.ts';
 import { loaded } from '../loaded.ts';
 
 const STEP_S = 10;
