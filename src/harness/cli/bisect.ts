@@ -1,7 +1,7 @@
 /** The exit codes of `gate --bisect`. Source: git-bisect(1), "Bisect run". */
 import { EXIT } from '../../common/platform/process.ts';
 import { failedMetrics } from '../judge/gate/decide.ts';
-import type { GateDocument } from '../judge/gate/document.ts';
+import type { GateDocument } from '../results/gate.ts';
 
 const BISECT = { good: 0, bad: 1, skip: 125, abort: 128 } as const;
 

@@ -3,7 +3,7 @@ import { mapDefined } from '../../common/base/defined.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import { SIDES, type Explanation, type Side } from '../judge/gate/document.ts';
+import { SIDES, type Explanation, type Side } from '../results/gate.ts';
 import { memoryGrowth, timeGrowth, type Stacks } from '../judge/gate/growth.ts';
 import { isMemory, type MetricName } from '../judge/gate/metrics.ts';
 import { compacts, hasLaggingWatches, type Observer, type Slice } from '../runner/index.ts';

@@ -2,7 +2,7 @@
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { decide, dueLook, failedMetrics, LOOKS, openMetrics, verdictOf, type Decision } from '../judge/gate/decide.ts';
-import { SIDES, type GateDocument, type MetricResult, type Pair, type Side } from '../judge/gate/document.ts';
+import { SIDES, type GateDocument, type MetricResult, type Pair, type Side } from '../results/gate.ts';
 import { isToBlame, judgeFaults } from '../judge/gate/faults.ts';
 import { METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
 import { mayWrite } from '../runner/index.ts';

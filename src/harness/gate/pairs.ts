@@ -7,7 +7,7 @@ import type { Random } from '../../common/base/random.ts';
 import { fullVolume, startTarget, type Target, type TargetSpec } from '../cluster/index.ts';
 import { latencyOfBuckets } from '../results/run/buckets.ts';
 import type { Snapshot } from '../results/run/index.ts';
-import { SIDES, type Pair, type Side } from '../judge/gate/document.ts';
+import { SIDES, type Pair, type Side } from '../results/gate.ts';
 import { faultOfAnswers, faultsOfMember, type Fault, type SideFault } from '../judge/gate/faults.ts';
 import type { MetricName } from '../judge/gate/metrics.ts';
 import {

@@ -4,7 +4,7 @@ import { OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import type { TlsOptions } from '../cluster/control/index.ts';
 import { httpGetBytes } from '../cluster/http.ts';
-import type { CostKind } from '../judge/gate/document.ts';
+import type { CostKind } from '../results/gate.ts';
 import type { Stack } from '../judge/gate/growth.ts';
 import { fileOf, stacksOf } from './pprof.ts';
 

@@ -1,7 +1,7 @@
 /** Which loads a gate sends, and what it leaves out. */
 import { UsageError } from '../../common/base/errors.ts';
 import type { Backup } from '../backup/for-load.ts';
-import type { MetricResult } from '../judge/gate/document.ts';
+import type { MetricResult } from '../results/gate.ts';
 import { isMemory, type MetricName } from '../judge/gate/metrics.ts';
 import { formatBytes } from '../results/run/index.ts';
 import { compacts, hasLargePreload, loadProfile } from '../runner/index.ts';

@@ -8,7 +8,7 @@ import {
   HistorySchema,
   SelfTestSchema,
   type GateDocument,
-} from '../judge/gate/document.ts';
+} from '../results/gate.ts';
 import * as documents from '../results/documents.ts';
 import { documentOf, listOf, text, texts, verdict } from '../results/run/fields.ts';
 import { ProbeSchema } from '../results/run/probe.ts';

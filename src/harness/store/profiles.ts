@@ -1,7 +1,7 @@
 /** The profiles of a failed gate, for `go tool pprof`. */
 import { join } from 'node:path';
 import { errorMessage } from '../../common/base/errors.ts';
-import { SIDES, type Explanation, type Side } from '../judge/gate/document.ts';
+import { SIDES, type Explanation, type Side } from '../results/gate.ts';
 import { writeNewFile } from './new-file.ts';
 
 /** A directory that takes no file costs only the profiles, and not the result of the gate. */

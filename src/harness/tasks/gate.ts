@@ -17,7 +17,7 @@ import { DEFAULT_DATABASE_BYTES, planGate, type GatePlan } from '../gate/scenari
 import { parseSide, versionOf } from '../gate/side.ts';
 import { environmentOf } from '../host/environment.ts';
 import { selfTestVerdict } from '../judge/gate/decide.ts';
-import { SIDES, type GateDocument, type Side } from '../judge/gate/document.ts';
+import { SIDES, type GateDocument, type Side } from '../results/gate.ts';
 import { defaultRules, METRIC_NAMES } from '../judge/gate/metrics.ts';
 import type { ResultOf } from '../report/index.ts';
 import { clusterField, formatBytes } from '../results/run/index.ts';

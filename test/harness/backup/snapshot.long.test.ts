@@ -12,7 +12,7 @@ import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { withBackup } from '../../../src/harness/backup/for-load.ts';
 import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { httpGet, type StartedSpec } from '../../../src/harness/cluster/index.ts';
-import type { GateDocument } from '../../../src/harness/judge/gate/document.ts';
+import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { startRestored, type Upkeep } from '../../../src/harness/runner/index.ts';

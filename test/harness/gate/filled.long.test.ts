@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
-import type { GateDocument } from '../../../src/harness/judge/gate/document.ts';
+import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { fillDatabase } from '../../../src/harness/runner/index.ts';
 import { runCli } from '../../support/cli.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { withoutSecrets } from '../../../src/common/base/secrets.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
-import type { GateDocument } from '../../../src/harness/judge/gate/document.ts';
+import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { addToGateHistory, checkGateHistory, readHistory } from '../../../src/harness/store/history.ts';
 import { commandText } from '../../../src/harness/tasks/context.ts';

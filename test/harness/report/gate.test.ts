@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { Decision } from '../../../src/harness/judge/gate/decide.ts';
 import { decide, LOOKS } from '../../../src/harness/judge/gate/decide.ts';
-import { historyLine, type GateDocument } from '../../../src/harness/judge/gate/document.ts';
+import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
 import { render, renderGateJUnit } from '../../../src/harness/report/index.ts';
 import { markdownOf } from '../../support/reports.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { buildRun } from '../../support/run-builder.ts';
-import type { Pair } from '../../../src/harness/judge/gate/document.ts';
+import type { Pair } from '../../../src/harness/results/gate.ts';
 
 function pairsOf(count: number, factor: number): Pair[] {
   return Array.from({ length: count }, (_, i) => ({

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { GateDocument } from '../../../src/harness/judge/gate/document.ts';
+import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import { judgeRun } from '../../../src/harness/judge/index.ts';
 import { render, type Result } from '../../../src/harness/report/index.ts';
 import { assessmentOf, probesOf } from '../../../src/harness/store/bundles.ts';

@@ -1,7 +1,7 @@
 /** `etcdmark compare`: shows stored runs side by side. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { compareStored } from '../../judge/gate/compare.ts';
-import type { Comparison } from '../../judge/gate/document.ts';
+import type { Comparison } from '../../results/gate.ts';
 import { compareWithHistory } from '../../judge/gate/newest.ts';
 import type { Run } from '../../results/run/index.ts';
 import { readHistory } from '../../store/history.ts';

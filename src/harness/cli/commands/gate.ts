@@ -1,6 +1,6 @@
 /** `etcdmark gate`: decides whether a candidate is worse than a baseline, from slices measured alternately on this machine. */
 import { UsageError } from '../../../common/base/errors.ts';
-import type { GateDocument } from '../../judge/gate/document.ts';
+import type { GateDocument } from '../../results/gate.ts';
 import { render, renderGateJUnit } from '../../report/index.ts';
 import { addToGateHistory, checkGateHistory } from '../../store/history.ts';
 import { GATE_OPTIONS, gateTask, selfTest } from '../../tasks/gate.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../results/run/index.ts';
 import { logRatios, ratioOf } from '../../results/stats/index.ts';
 import { differences, loadDifferences, MACHINE, MACHINE_HINT } from './conditions.ts';
-import type { Comparison, Reason } from './document.ts';
+import type { Comparison, Reason } from '../../results/gate.ts';
 import { speedNotes } from './machine-speed.ts';
 import { newFaults, wrongAnswer } from './run-faults.ts';
 import { comparedFigures, CPU, detailsOf, MEMORY, P50, P99, RATE, standsOut, type RunFigure } from './run-figures.ts';

@@ -3,7 +3,7 @@ import { normalQuantile } from '../../../common/base/normal-quantile.ts';
 import { countOf, formatMs, formatShare, worstVerdict, type Verdict } from '../../results/run/index.ts';
 import { ascending, interpolatedQuantile, logRatios, median, ratioOf } from '../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import type { GateDocument, MetricResult, Pair, Side } from './document.ts';
+import type { GateDocument, MetricResult, Pair, Side } from '../../results/gate.ts';
 import { metricOf, type Rule } from './metrics.ts';
 import {
   ERROR_RATES,

@@ -3,7 +3,7 @@ import { countOf, formatMs, type Latency } from '../../results/run/index.ts';
 import { pShiftAbove } from '../../results/stats/index.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import type { Reason, Side } from './document.ts';
+import type { Reason, Side } from '../../results/gate.ts';
 
 export interface Fault {
   /** `broken` ends the gate. After `unserved`, which a busy machine can cause, the pair is repeated. The others leave it usable. */

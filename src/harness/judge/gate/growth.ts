@@ -1,6 +1,6 @@
 /** Which of etcd's functions cost more in the candidate, from the stacks that its profiler has sampled on both sides. */
 import { sum } from '../../results/stats/index.ts';
-import { SIDES, type CostKind, type Frame, type Side, type Suspect } from './document.ts';
+import { SIDES, type CostKind, type Frame, type Side, type Suspect } from '../../results/gate.ts';
 
 export interface Stack {
   /** As Go names them, from the outermost to the innermost. */

@@ -1,7 +1,7 @@
 /** Runs or gates over time: each metric by date, and where it changed. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { figureAt, type Run } from '../../results/run/index.ts';
-import type { GateDocument, History, HistoryEntry, Series, Trend } from './document.ts';
+import type { GateDocument, History, HistoryEntry, Series, Trend } from '../../results/gate.ts';
 import { metricOf } from './metrics.ts';
 import { FIGURES, limitOf } from './run-figures.ts';
 import { lastingChanges } from './spread.ts';

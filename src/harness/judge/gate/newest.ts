@@ -3,7 +3,7 @@ import { countOf, figureAt, formatInstant, formatShare, worstVerdict, type Run }
 import { median } from '../../results/stats/index.ts';
 import { runText, undecided } from './compare.ts';
 import { differences, loadDifferences, MACHINE, MACHINE_HINT } from './conditions.ts';
-import type { Comparison, Reason } from './document.ts';
+import type { Comparison, Reason } from '../../results/gate.ts';
 import { cpuUsAtSpeedOf, slowdownOf, speedNotes } from './machine-speed.ts';
 import { newFaults, wrongAnswer } from './run-faults.ts';
 import { comparedFigures, CPU, detailsOf, MEMORY, P50, P99, RATE, standsOut, type RunFigure } from './run-figures.ts';

@@ -1,7 +1,7 @@
 /** What to do about the metrics of a gate. */
 import { shellWord } from '../../../common/base/shell.ts';
 import { countOf, type Verdict } from '../../results/run/index.ts';
-import type { MetricResult } from './document.ts';
+import type { MetricResult } from '../../results/gate.ts';
 
 /** A longer gate than this is no advice. */
 const LONGEST_ADVISED_S = 2 * 3_600;

@@ -4,7 +4,7 @@ import { median } from '../../results/stats/index.ts';
 import { worstFirst } from '../../results/run/index.ts';
 import { judge } from '../run-reasons.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import type { Reason } from './document.ts';
+import type { Reason } from '../../results/gate.ts';
 import { SAME_CAUSE_FACTOR } from './faults.ts';
 
 /** Counts whatever else differs: a wrong answer is wrong on every machine. */

@@ -10,7 +10,7 @@ import {
   type Run,
 } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
-import type { Comparison } from './document.ts';
+import type { Comparison } from '../../results/gate.ts';
 import { METRICS } from './metrics.ts';
 import type { PairedMetric } from './worse.ts';
 

@@ -1,4 +1,4 @@
-import type { Frame } from '../../judge/gate/document.ts';
+import type { Frame } from '../../results/gate.ts';
 import { formatShare } from '../../results/run/index.ts';
 import { type Chart, COLOUR, MARGINS, WIDTHS } from './draw.ts';
 

@@ -1,4 +1,4 @@
-import type { HistoryEntry, Trend } from '../../judge/gate/document.ts';
+import type { HistoryEntry, Trend } from '../../results/gate.ts';
 import { largest } from '../../results/stats/index.ts';
 import { MARKS } from '../blocks.ts';
 import { horizontalLine, linesLegend, verticalLines, scaled } from './axes.ts';

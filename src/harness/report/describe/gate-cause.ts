@@ -1,7 +1,7 @@
 /** After a gate has failed: where the candidate spends more, and what to type next. */
 import { shellWord } from '../../../common/base/shell.ts';
 import { failedMetrics } from '../../judge/gate/decide.ts';
-import type { CostKind, Explanation, GateDocument } from '../../judge/gate/document.ts';
+import type { CostKind, Explanation, GateDocument } from '../../results/gate.ts';
 import { metricOf } from '../../judge/gate/metrics.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import { type Blocks, chart, list, paragraph, paste, section } from '../blocks.ts';

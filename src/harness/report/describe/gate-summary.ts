@@ -1,6 +1,6 @@
 /** A gate at a glance: the answer, the metrics that are worse or undecided, and the next step. */
 import { excessOf } from '../../judge/gate/decide.ts';
-import type { MetricResult } from '../../judge/gate/document.ts';
+import type { MetricResult } from '../../results/gate.ts';
 import { metricOf } from '../../judge/gate/metrics.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
 import { countOf, formatMs, formatNumber, formatShare, holdsForText } from '../../results/run/index.ts';

@@ -1,5 +1,5 @@
 /** A gate, and the self-test that counts its false alarms. */
-import type { GateDocument, MetricResult } from '../../judge/gate/document.ts';
+import type { GateDocument, MetricResult } from '../../results/gate.ts';
 import { countOf, formatMs, formatSeconds, formatShare } from '../../results/run/index.ts';
 import {
   answer,

@@ -1,6 +1,6 @@
 /** Runs or gates over the dates. */
 import { FIGURES } from '../../judge/gate/run-figures.ts';
-import type { History, HistoryEntry, Series } from '../../judge/gate/document.ts';
+import type { History, HistoryEntry, Series } from '../../results/gate.ts';
 import { metricOf } from '../../judge/gate/metrics.ts';
 import { LEAST_FOR_CHANGE } from '../../judge/gate/spread.ts';
 import { countOf } from '../../results/run/index.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom, type Random } from '../../../../src/common/base/random.ts';
 import { decide, dueLook, LOOKS, openMetrics, selfTestVerdict } from '../../../../src/harness/judge/gate/decide.ts';
-import type { MetricResult, Pair } from '../../../../src/harness/judge/gate/document.ts';
+import type { MetricResult, Pair } from '../../../../src/harness/results/gate.ts';
 import { defaultRules, type Rule } from '../../../../src/harness/judge/gate/metrics.ts';
 import { nextSteps } from '../../../../src/harness/judge/gate/next-step.ts';
 

@@ -8,7 +8,7 @@ import { compareWithHistory } from '../../../../src/harness/judge/gate/newest.ts
 import { presentLevel, spreadVerdicts, type SeriesMetric } from '../../../../src/harness/judge/gate/spread.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../../support/run-builder.ts';
-import type { GateDocument } from '../../../../src/harness/judge/gate/document.ts';
+import type { GateDocument } from '../../../../src/harness/results/gate.ts';
 import { night, NIGHTS, RUN } from './runs.ts';
 
 const OVERLOADED = { generator: { ...RUN.generator, saturated: true } };

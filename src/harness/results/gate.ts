@@ -1,6 +1,6 @@
 /** The results of `gate` and `compare`, and their history, as they are stored. */
 import { z } from 'zod';
-import { StatedClusterSchema } from '../../results/run/cluster.ts';
+import { StatedClusterSchema } from './run/cluster.ts';
 import {
   documentOf,
   fields,
@@ -12,8 +12,8 @@ import {
   text,
   texts,
   verdict,
-} from '../../results/run/fields.ts';
-import { SnapshotSchema } from '../../results/run/run.ts';
+} from './run/fields.ts';
+import { SnapshotSchema } from './run/run.ts';
 
 export const SIDES = ['baseline', 'candidate'] as const;
 export type Side = (typeof SIDES)[number];
