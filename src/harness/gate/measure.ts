@@ -1,10 +1,11 @@
 /** Measures pairs until a gate is decided or its time is up. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import { decide, dueLook, failedMetrics, LOOKS, openMetrics, verdictOf, type Decision } from '../judge/gate/decide.ts';
+import { decide, dueLook, failedMetrics, gateVerdict, LOOKS, openMetrics, type Decision } from '../judge/gate/decide.ts';
 import { SIDES, type GateDocument, type MetricResult, type Pair, type Side } from '../results/gate.ts';
 import { isToBlame, judgeFaults } from '../judge/gate/faults.ts';
 import { METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
+import { wordedDecision, wordedFault, type WordedDecision } from '../report/wording/gate.ts';
 import { mayWrite } from '../runner/index.ts';
 import { explain, MOST_EXPLAIN_S, type Explained, type ExplainOptions } from './explain.ts';
 import { PairMeter, SideFailure } from './pairs.ts';
@@ -24,7 +25,7 @@ export interface GateOptions extends ExplainOptions {
   readonly onProgress: (progress: GateProgress) => void;
 }
 
-export interface GateMeasurement extends Decision, Pick<GateDocument, 'durationS' | 'pairs' | 'partial' | 'notes'> {
+export interface GateMeasurement extends WordedDecision, Pick<GateDocument, 'durationS' | 'pairs' | 'partial' | 'notes'> {
   /** As the members report them. */
   readonly versions: Readonly<Partial<Record<Side, string>>>;
   readonly snapshots: PairMeter['snapshots'];
@@ -67,8 +68,8 @@ function judged(gate: Gate, options: GateOptions, startMs: number): GateMeasurem
   const { clock, signal } = options;
   const { pairs } = gate;
   const { versions, snapshots, scenarioOf, memberOf, unseen } = gate.meter;
-  const decision = gate.decision ?? decide(pairs, gate.rules(), LOOKS.length - 1);
-  const faults = judgeFaults(gate.meter.faults, signal.aborted);
+  const decision = wordedDecision(gate.decision ?? decide(pairs, gate.rules(), LOOKS.length - 1));
+  const faults = judgeFaults(gate.meter.faults, signal.aborted).map(wordedFault);
   const results = [
     ...faults
       .filter(({ verdict }) => verdict !== 'pass')
@@ -84,7 +85,7 @@ function judged(gate: Gate, options: GateOptions, startMs: number): GateMeasurem
   return {
     ...decision,
     results,
-    verdict: verdictOf(results),
+    verdict: gateVerdict(results),
     durationS: (clock.nowMs() - startMs) / 1_000,
     versions,
     snapshots,
@@ -145,7 +146,7 @@ class Gate {
   }
 
   /** Undefined if no metric failed. */
-  async explain({ results }: Decision): Promise<Explained | undefined> {
+  async explain({ results }: WordedDecision): Promise<Explained | undefined> {
     const { clock, plan, onProgress } = this.options;
     // The time of an election is spent waiting, under no load.
     const metric = failedMetrics(results).find((one) => one.metric !== 'failoverMs')?.metric;

@@ -10,6 +10,7 @@ import type { Snapshot } from '../results/run/index.ts';
 import { SIDES, type Pair, type Side } from '../results/gate.ts';
 import { faultOfAnswers, faultsOfMember, type Fault, type SideFault } from '../judge/gate/faults.ts';
 import type { MetricName } from '../judge/gate/metrics.ts';
+import { faultText } from '../report/wording/gate.ts';
 import {
   mayWrite,
   SLICE_START_AFTER_MS,
@@ -42,9 +43,9 @@ export interface PairOptions {
 export class SideFailure extends Error {
   readonly fault: SideFault;
 
-  constructor(side: Side, kind: Fault['kind'], text: string) {
-    super(`the ${side} ${text}`);
-    this.fault = { side, kind, text };
+  constructor(side: Side, fault: Fault) {
+    super(`the ${side} ${faultText(fault)}`);
+    this.fault = { ...fault, side };
   }
 }
 
@@ -152,7 +153,7 @@ export class PairMeter {
     try {
       this.upkeep[side] ??= await timeUpkeep(spec, plan.backup, this.options);
     } catch (error) {
-      throw new SideFailure(side, 'unserved', `cannot use the backup: ${errorMessage(error)}`);
+      throw new SideFailure(side, { id: 'bad-backup', kind: 'unserved', message: errorMessage(error) });
     }
   }
 
@@ -177,7 +178,7 @@ export class PairMeter {
       this.sides.set(side, await SliceTarget.connect(target, `/etcdmark/gate/${side}`, allowKubernetes));
     } catch (error) {
       await target?.stop();
-      throw new SideFailure(side, 'unserved', `does not start: ${errorMessage(error)}`);
+      throw new SideFailure(side, { id: 'no-start', kind: 'unserved', message: errorMessage(error) });
     }
   }
 
@@ -248,15 +249,15 @@ export class PairMeter {
       const full = fullVolume(this.sides.get(side)?.target);
       if (full !== undefined) throw full;
       const hasEnded = this.sides.get(side)?.target.failure() !== undefined;
-      if (hasEnded) throw new SideFailure(side, 'broken', `ended during the load: ${error.message}`);
-      throw new SideFailure(side, 'unserved', `does not serve the load: ${error.message}`);
+      if (hasEnded) throw new SideFailure(side, { id: 'ended', kind: 'broken', message: error.message });
+      throw new SideFailure(side, { id: 'no-service', kind: 'unserved', message: error.message });
     }
   }
 
   private checked(side: Side, slice: Slice): Slice {
     this.options.signal.throwIfAborted();
     const fault = faultOfAnswers(slice);
-    if (fault !== undefined && fault.kind !== 'errors') throw new SideFailure(side, fault.kind, fault.text);
+    if (fault !== undefined && fault.kind !== 'errors') throw new SideFailure(side, fault);
     const faults = fault === undefined ? [] : [fault];
     for (const { name, walFsync, values } of slice.use.members) {
       if (walFsync === undefined) this.unseen.add(`${name} of the ${side}`);

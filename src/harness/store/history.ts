@@ -6,7 +6,7 @@ import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { readUserBytes } from '../../common/platform/user-file.ts';
 import { historyLine, type GateDocument } from '../results/gate.ts';
-import type { Dated } from '../judge/gate/history.ts';
+import type { Dated } from '../report/history.ts';
 import type { Result } from '../report/index.ts';
 import { runsIn } from './bundles.ts';
 import { appendLine } from './new-file.ts';

@@ -3,6 +3,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { compareStored } from '../../judge/gate/compare.ts';
 import type { Comparison } from '../../results/gate.ts';
 import { compareWithHistory } from '../../judge/gate/newest.ts';
+import { historyComparison, pairComparison } from '../../report/wording/comparison.ts';
 import type { Run } from '../../results/run/index.ts';
 import { readHistory } from '../../store/history.ts';
 import { readResult } from '../../store/read-result.ts';
@@ -44,7 +45,7 @@ export const compareCommand = defineCommand({
     if (twice !== undefined) throw new UsageError(`run ${twice} is named twice: name each run once`);
     const comparison =
       args.history === undefined
-        ? compareStored(runs, args.machineChanged)
+        ? pairComparison(compareStored(runs, args.machineChanged))
         : await withHistory(args.history, runs, args.machineChanged);
     await printOrSave(comparison, args, context);
     return exitCodeOf(comparison.verdict, false);
@@ -58,6 +59,6 @@ async function withHistory(path: string, named: readonly Run[], isMachineChanged
   if (runs.length === 0 && results.length > 0) {
     throw new UsageError(`--history ${path} holds gates, which are judged already: use etcdmark report`);
   }
-  const comparison = compareWithHistory(runs, named[0]!, isMachineChanged);
+  const comparison = historyComparison(compareWithHistory(runs, named[0]!, isMachineChanged));
   return { ...comparison, notes: [...(comparison.notes ?? []), ...warnings] };
 }

@@ -2,7 +2,7 @@
 import { dirname, join, relative } from 'node:path';
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { historyOf } from '../../judge/gate/history.ts';
+import { historyOf } from '../../report/history.ts';
 import type { Result } from '../../report/index.ts';
 import { combined } from '../../store/bundles.ts';
 import { isHistory, readHistory } from '../../store/history.ts';

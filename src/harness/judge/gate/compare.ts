@@ -1,28 +1,33 @@
 /** Stored Runs side by side: which figures changed, and whether that can be told from noise. */
 import { UsageError } from '../../../common/base/errors.ts';
-import {
-  countOf,
-  figureAt,
-  formatInstant,
-  formatShare,
-  targetText,
-  worstVerdict,
-  type Run,
-} from '../../results/run/index.ts';
+import { figureAt, worstVerdict, type Run, type Verdict } from '../../results/run/index.ts';
 import { logRatios, ratioOf } from '../../results/stats/index.ts';
-import { differences, loadDifferences, MACHINE, MACHINE_HINT } from './conditions.ts';
-import type { Comparison, Reason } from '../../results/gate.ts';
-import { speedNotes } from './machine-speed.ts';
-import { newFaults, wrongAnswer } from './run-faults.ts';
-import { comparedFigures, CPU, detailsOf, MEMORY, P50, P99, RATE, standsOut, type RunFigure } from './run-figures.ts';
-import {
-  ERROR_RATES,
-  leastFalseAlarms,
-  worseText,
-  worseVerdicts,
-  type ErrorRates,
-  type PairedMetric,
-} from './worse.ts';
+import type { Ruling } from '../ruling.ts';
+import { differences, loadDifferences, MACHINE, type Difference } from './conditions.ts';
+import { speedNotes, type SpeedNote } from './machine-speed.ts';
+import { newFaults, wrongAnswer, type RunFault } from './run-faults.ts';
+import { CPU, detailsOf, MEMORY, P50, P99, RATE, standsOut, type RunFigure } from './run-figures.ts';
+import { ERROR_RATES, leastFalseAlarms, worseVerdicts, type ErrorRates, type PairedMetric } from './worse.ts';
+
+export type PairReason = { readonly verdict: Verdict } & (
+  | RunFault
+  | Difference
+  | Ruling<'one-pair'>
+  | Ruling<'saturated-runs' | 'partial-runs', { count: number; runs: number }>
+  | Ruling<'few-pairs', { metric: PairedMetric; measured: number; needed: number }>
+  | Ruling<'ratio', { metric: PairedMetric } & ReturnType<typeof ratioOf>>
+  | Ruling<'error-rates', { pairs: number } & ErrorRates>
+);
+
+export type PairNote = Difference | SpeedNote | Ruling<'machine-hint'>;
+
+export interface ComparedRuns<Reason, Note> {
+  readonly verdict: Verdict;
+  readonly baselines: readonly Run[];
+  readonly candidates: readonly Run[];
+  readonly reasons: readonly Reason[];
+  readonly notes: readonly Note[];
+}
 
 /** A pass rules out these changes. None is below 5 %, because results on hosted CI runners vary by 2.66 % (coefficient of variation). */
 const DECIDING = [
@@ -35,51 +40,33 @@ const DECIDING = [
 const LEAST_PAIRS = 5;
 
 /** `runs`: baseline, candidate, baseline, candidate and so on. `isMachineChanged`: each side may have its own machine. */
-export function compareStored(runs: readonly Run[], isMachineChanged = false): Comparison {
+export function compareStored(runs: readonly Run[], isMachineChanged = false): ComparedRuns<PairReason, PairNote> {
   if (runs.length < 2 || runs.length % 2 === 1) {
     throw new UsageError('compare needs pairs of runs, BASELINE CANDIDATE...: to show any number, use etcdmark report');
   }
   const [baselines, candidates] = [runs.filter((_, i) => i % 2 === 0), runs.filter((_, i) => i % 2 === 1)];
-  const pairCount = baselines.length;
+  const pairs = baselines.length;
   const machines = differences(runs, MACHINE);
   const withinSides = [baselines, candidates].flatMap((side) => differences(side, MACHINE));
   const loads = runs.map((run) => loadDifferences(runs[0]!, run)).find((found) => found.length > 0) ?? [];
   const unlike = [...loads, ...(isMachineChanged ? withinSides : machines)];
   // The rates of a gate, or the nearest with which so few pairs can fail.
-  const reachable = leastFalseAlarms(Math.max(pairCount, LEAST_PAIRS), DECIDING.length);
+  const reachable = leastFalseAlarms(Math.max(pairs, LEAST_PAIRS), DECIDING.length);
   const errorRates = { ...ERROR_RATES, falseAlarms: Math.max(ERROR_RATES.falseAlarms, reachable) };
-  const reasons = [
+  const reasons: PairReason[] = [
     ...wrongAnswer(candidates),
-    ...(unlike.length > 0 ? unlike.map(undecided) : judgePairs(baselines, candidates, errorRates)),
+    ...(unlike.length > 0 ? unlike : judgePairs(baselines, candidates, errorRates)),
   ];
   const verdict = worstVerdict(reasons.map((reason) => reason.verdict));
-  const isJudged = unlike.length === 0 && pairCount >= LEAST_PAIRS;
-  if (isJudged) reasons.push({ verdict, text: errorRatesText(pairCount, errorRates) });
-  const changed = machines.length > 0 && withinSides.length === 0 ? (isMachineChanged ? machines : [MACHINE_HINT]) : [];
-  const notes = [...changed, ...speedNotes(baselines, candidates)];
-  return {
-    schemaVersion: 1,
-    kind: 'comparison',
-    verdict,
-    baseline: runText(baselines[0]!),
-    candidate: runText(candidates[0]!),
-    figures: comparedFigures(baselines, candidates),
-    reasons,
-    ...(notes.length > 0 && { notes }),
-    ...(isJudged ? { errorRates } : {}),
-  };
+  if (unlike.length === 0 && pairs >= LEAST_PAIRS) reasons.push({ id: 'error-rates', verdict, pairs, ...errorRates });
+  const hint: PairNote[] = isMachineChanged ? machines : [{ id: 'machine-hint' }];
+  const notes = [...(machines.length > 0 && withinSides.length === 0 ? hint : []), ...speedNotes(baselines, candidates)];
+  return { verdict, baselines, candidates, reasons, notes };
 }
 
-const ONE_PAIR =
-  'One pair of runs cannot show whether a difference is noise. Name at least five pairs, or use etcdmark gate.';
-
-export function undecided(text: string): Reason {
-  return { verdict: 'inconclusive', text };
-}
-
-function judgePairs(baselines: readonly Run[], candidates: readonly Run[], errorRates: ErrorRates): Reason[] {
+function judgePairs(baselines: readonly Run[], candidates: readonly Run[], errorRates: ErrorRates): PairReason[] {
   const faults = newFaults(baselines, candidates);
-  if (baselines.length === 1) return [...faults, undecided(ONE_PAIR)];
+  if (baselines.length === 1) return [...faults, { id: 'one-pair', verdict: 'inconclusive' }];
   const details = [CPU, MEMORY, ...detailsOf(baselines)].filter((one) => standsOut(one, baselines, candidates));
   const paired = ({ step, path, ...figure }: RunFigure): PairedMetric => ({
     ...figure,
@@ -95,32 +82,20 @@ function judgePairs(baselines: readonly Run[], candidates: readonly Run[], error
   ];
 }
 
-function judgeFigures(metrics: readonly PairedMetric[], errorRates: ErrorRates): Reason[] {
+function judgeFigures(metrics: readonly PairedMetric[], errorRates: ErrorRates): PairReason[] {
   return worseVerdicts(metrics, errorRates).map((verdict, i) => {
     const metric = metrics[i]!;
-    const count = logRatios(metric.pairs).length;
-    if (count >= LEAST_PAIRS) {
-      const change = { name: metric.name, ratio: ratioOf(metric.pairs).ratio };
-      return { verdict, text: worseText(metric, verdict, 'inconclusive: measure more pairs'), change };
-    }
-    return undecided(
-      `${metric.name}: measured in ${countOf(count, 'pair')}; at least ${LEAST_PAIRS} pairs are needed.`,
-    );
+    const measured = logRatios(metric.pairs).length;
+    if (measured >= LEAST_PAIRS) return { id: 'ratio', verdict, metric, ...ratioOf(metric.pairs) };
+    return { id: 'few-pairs', verdict: 'inconclusive', metric, measured, needed: LEAST_PAIRS };
   });
 }
 
-function errorRatesText(pairCount: number, { falseAlarms, missed }: ErrorRates): string {
-  return `With ${pairCount} pairs, the error rate is at most ${formatShare(falseAlarms)} for a false alarm and ${formatShare(missed)} for a false pass in response times and rate.`;
-}
-
 /** Runs whose figures do not show the target. */
-function unusable(runs: readonly Run[]): Reason[] {
-  return [
-    { count: runs.filter((run) => run.generator.saturated).length, what: 'had the load generator as bottleneck' },
-    { count: runs.filter((run) => run.partial).length, what: 'were cut short' },
-  ].flatMap(({ count, what }) => (count === 0 ? [] : undecided(`${count} of ${runs.length} runs ${what}.`)));
-}
-
-export function runText(run: Run): string {
-  return `${run.profile.name} on ${targetText(run)}, ${formatInstant(run.startedAt)}`;
+function unusable(runs: readonly Run[]): PairReason[] {
+  const counts = [
+    { id: 'saturated-runs', count: runs.filter((run) => run.generator.saturated).length },
+    { id: 'partial-runs', count: runs.filter((run) => run.partial).length },
+  ] as const;
+  return counts.flatMap((one) => (one.count > 0 ? { ...one, verdict: 'inconclusive', runs: runs.length } : []));
 }

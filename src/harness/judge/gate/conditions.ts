@@ -1,24 +1,21 @@
 /** What runs must have in common before a difference between them says anything about etcd. */
-import {
-  clusterText,
-  formatBytes,
-  formatCount,
-  formatMs,
-  formatSeconds,
-  type Run,
-  type Volume,
-} from '../../results/run/index.ts';
+import type { Run, Volume } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
+import type { Ruling } from '../ruling.ts';
 
-export type Conditions = Readonly<Record<string, (run: Run) => string | number | null | undefined>>;
+/** Two values are equal if their JSON is. */
+export type Conditions = Readonly<Record<string, (run: Run) => unknown>>;
+
+/** Each of the `values` once. */
+export type Difference = Ruling<'differs', { verdict: 'inconclusive'; condition: string; values: unknown[] }>;
 
 /** Equals every value. Earlier releases stored no volume, and a history must outlast an upgrade. */
 const NOT_STORED = '';
 
-function ofVolume(describe: (volume: Volume) => string | null): Conditions[string] {
+function ofVolume(read: (volume: Volume) => unknown): Conditions[string] {
   return ({ target, disk }) => {
     const volume = target.volume ?? disk?.volume;
-    return volume === undefined ? NOT_STORED : describe(volume);
+    return volume === undefined ? NOT_STORED : read(volume);
   };
 }
 
@@ -30,9 +27,7 @@ export const MACHINE: Conditions = {
   kernel: (run) => run.environment.kernel,
   'disk model': (run) => run.target.diskModel,
   // The name of a device can change with each boot.
-  disk: ofVolume(
-    ({ model, class: kind, mountPoint, device }) => `${model ?? kind ?? 'a disk'} at ${mountPoint ?? device}`,
-  ),
+  disk: ofVolume((one) => ({ model: one.model ?? one.class, place: one.mountPoint ?? one.device })),
   'file system': ofVolume(({ filesystem }) => filesystem),
 };
 
@@ -40,11 +35,10 @@ const SETUP: Conditions = {
   profile: (run) => run.profile.name,
   'number of members': (run) => run.target.members,
   scale: (run) => JSON.stringify(run.profile.scale),
-  cluster: (run) => clusterText({ ...run.cluster, databaseBytes: undefined }) ?? 'the default',
-  'use of TLS': (run) => (run.target.tls ? 'TLS' : 'none'),
-  'round trip of the links': ({ target: { links } }) => (links ? formatMs(links.rttMs) : 'none'),
-  backup: ({ target: { snapshot } }) =>
-    snapshot ? `${formatBytes(snapshot.sizeBytes)} at revision ${snapshot.revision} (hash ${snapshot.hash})` : 'none',
+  cluster: ({ cluster: { nodes, pods, parameters = {} } = {} }) => ({ nodes: nodes ?? 0, pods: pods ?? 0, parameters }),
+  'use of TLS': (run) => Boolean(run.target.tls),
+  'round trip of the links': (run) => run.target.links?.rttMs,
+  backup: ({ target: { snapshot: one } }) => one && { sizeBytes: one.sizeBytes, revision: one.revision, hash: one.hash },
   'number of clients': (run) => run.profile.clients,
 };
 
@@ -52,7 +46,7 @@ const SETUP: Conditions = {
 const SAME_LOAD_SHARE = 0.1;
 
 /** Empty if the two runs were given the same load. Of one that was cut short, only the setup is known. */
-export function loadDifferences(a: Run, b: Run): string[] {
+export function loadDifferences(a: Run, b: Run): Difference[] {
   const setup = differences([a, b], SETUP);
   if (setup.length > 0 || a.partial || b.partial) return setup;
   const plannedS = (run: Run): number => sum(run.phases ?? [], ({ durationS }) => durationS) || run.durationS;
@@ -60,17 +54,19 @@ export function loadDifferences(a: Run, b: Run): string[] {
   // The rate of a closed loop is a result.
   const isOtherCount = b.profile.loop !== 'closed' && isFar(({ total }) => total.scheduled);
   return differences([a, b], {
-    ...(isOtherCount && { 'number of requests': ({ total }) => formatCount(total.scheduled) }),
-    ...(isFar(plannedS) && { duration: (run) => formatSeconds(plannedS(run)) }),
+    ...(isOtherCount && { 'number of requests': ({ total }) => total.scheduled }),
+    ...(isFar(plannedS) && { duration: plannedS }),
   });
 }
 
-export const MACHINE_HINT = 'If the machine is the change under test, add --machine-changed.';
-
-/** One sentence for each condition in which the runs differ. */
-export function differences(runs: readonly Run[], conditions: Conditions): string[] {
-  return Object.entries(conditions).flatMap(([name, of]) => {
-    const values = [...new Set(runs.map((run) => String(of(run) ?? 'unknown')))].filter((one) => one !== NOT_STORED);
-    return values.length <= 1 ? [] : [`The runs differ in the ${name}: ${values.join(' and ')}.`];
+export function differences(runs: readonly Run[], conditions: Conditions): Difference[] {
+  return Object.entries(conditions).flatMap(([condition, read]) => {
+    const stored = runs.map((run) => read(run) ?? null).filter((value) => value !== NOT_STORED);
+    const values = [...new Map(stored.map((value) => [JSON.stringify(value), value])).values()];
+    return values.length > 1 ? { id: 'differs', verdict: 'inconclusive', condition, values } : [];
   });
+}
+
+export function isAlike(a: Run, b: Run, conditions: Conditions): boolean {
+  return differences([a, b], conditions).length === 0;
 }

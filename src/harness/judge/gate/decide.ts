@@ -1,18 +1,12 @@
 /** Decides a gate from its pairs. */
 import { normalQuantile } from '../../../common/base/normal-quantile.ts';
-import { countOf, formatMs, formatShare, worstVerdict, type Verdict } from '../../results/run/index.ts';
+import type { MetricResult, Pair, Side } from '../../results/gate.ts';
+import { worstVerdict, type Verdict } from '../../results/run/index.ts';
 import { ascending, interpolatedQuantile, logRatios, median, ratioOf } from '../../results/stats/index.ts';
+import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import type { GateDocument, MetricResult, Pair, Side } from '../../results/gate.ts';
 import { metricOf, type Rule } from './metrics.ts';
-import {
-  ERROR_RATES,
-  leastFalseAlarms,
-  worseText,
-  worseVerdicts,
-  type ErrorRates,
-  type PairedMetric,
-} from './worse.ts';
+import { ERROR_RATES, leastFalseAlarms, worseVerdicts, type PairedMetric } from './worse.ts';
 
 /** The regression that a gate `could have seen` is found in nine of ten gates. */
 const POWER = 0.9;
@@ -35,55 +29,73 @@ export function dueLook(next: number, pairCount: number, share: number): number 
   return look >= next ? look : undefined;
 }
 
-export type Decision = Pick<GateDocument, 'verdict' | 'results' | 'disk'>;
-type DiskWitness = GateDocument['disk'];
+type MetricFigures = Omit<MetricResult, 'text'>;
+
+/** `doubt` counts only if the verdict is inconclusive. */
+export type MetricRuling =
+  | Ruling<'no-ratio' | 'generator', MetricFigures>
+  | Ruling<'ratio', MetricFigures & { doubt: 'noisy-disk' | 'near-limit' | 'few-pairs' }>;
+
+/** `moved` is 0.3 if the slow probes took 30 % longer than the fast ones. */
+export type DiskRuling =
+  | Ruling<'unprobed', { moved?: undefined }>
+  | Ruling<'few-probes' | 'steady' | 'noisy', { probes: number; fastMs: number; slowMs: number; moved?: number }>;
+
+export interface Decision {
+  readonly verdict: Verdict;
+  readonly results: readonly MetricRuling[];
+  readonly disk: DiskRuling & { readonly verdict: Verdict };
+}
 
 /** `look`: an index in LOOKS. Metrics that neither side measured are left out. */
 export function decide(pairs: readonly Pair[], rules: readonly Rule[], look: number): Decision {
-  const judged = judge(pairs, rules, look);
-  const disk = witness(pairs, rules);
-  const { falseAlarms } = errorRatesAt(look);
+  const { errorShare } = LOOKS[look]!;
+  const errorRates = { falseAlarms: ERROR_RATES.falseAlarms * errorShare, missed: ERROR_RATES.missed * errorShare };
+  const measured = measuredRules(pairs, rules);
+  // A metric that only warns takes nothing from the error rate of those that decide.
+  const verdicts = new Map<Rule, Verdict>();
+  for (const action of ['fail', 'warn'] as const) {
+    const group = measured.filter((rule) => rule.action === action);
+    worseVerdicts(group, errorRates).forEach((verdict, i) => verdicts.set(group[i]!, verdict));
+  }
+  const disk = diskSteadiness(pairs, rules);
+  const blamesDisk = (rule: Rule): boolean =>
+    verdicts.get(rule) === 'inconclusive' && metricOf(rule.metric).followsDisk && (disk.moved ?? 0) > rule.smallestEffect;
   // Holm's correction divides the rate by the number of metrics for the first one.
-  const z = normalQuantile(POWER) - normalQuantile(falseAlarms / Math.max(1, judged.length));
-  const results = judged.map(({ rule, verdict }): MetricResult => {
+  const z = normalQuantile(POWER) - normalQuantile(errorRates.falseAlarms / Math.max(1, measured.length));
+  const results = measured.map((rule): MetricRuling => {
     const { metric, smallestEffect, action, acceptedUntil } = rule;
-    const count = logRatios(rule.pairs).length;
+    const [verdict, count] = [verdicts.get(rule)!, logRatios(rule.pairs).length];
     const [baseline, candidate] = [medianOf(pairs, 'baseline', metric), medianOf(pairs, 'candidate', metric)];
     const result = { metric, action, verdict, pairs: count, baseline, candidate, smallestEffect, acceptedUntil };
-    if (count === 0) return { ...result, ...withoutRatio(result) };
+    const hasVanished = Boolean(baseline) && candidate === 0;
+    if (count === 0) return { id: 'no-ratio', ...result, ...(!hasVanished && { obstacle: 'one-sided' }) };
     const { ratio, interval, error } = ratioOf(rule.pairs);
     if (metric === 'maxRatePerS' && isRateOfGenerator(pairs, verdict)) {
-      const text = `${rule.name}: the load generator was the bottleneck.`;
-      return { ...result, ratio, interval, verdict: 'inconclusive', obstacle: 'generator', text };
+      return { id: 'generator', ...result, ratio, interval, verdict: 'inconclusive', obstacle: 'generator' };
     }
     // A profile that passes early is not run again. With a regression it would have been, so its few pairs are no limit.
-    const canDecide = verdict === 'pass' || leastFalseAlarms(count, judged.length) <= falseAlarms;
-    const undecided = followsMovedDisk(rule, verdict, disk)
-      ? `inconclusive. ${disk.text.replace(/\.$/, '')}`
-      : canDecide
-        ? `too close to ${formatShare(smallestEffect)} to decide`
-        : `too few pairs to decide (${count})`;
+    const canDecide = verdict === 'pass' || leastFalseAlarms(count, measured.length) <= errorRates.falseAlarms;
+    const doubt = blamesDisk(rule) ? 'noisy-disk' : canDecide ? 'near-limit' : 'few-pairs';
     const couldHaveSeen = canDecide ? Math.expm1(Math.log1p(smallestEffect) + z * error) : undefined;
-    return { ...result, ratio, interval, couldHaveSeen, text: worseText(rule, verdict, undecided) };
+    return { id: 'ratio', ...result, ratio, interval, couldHaveSeen, doubt };
   });
-  const isDiskToBlame = judged.some(({ rule, verdict }) => followsMovedDisk(rule, verdict, disk));
-  return { verdict: verdictOf(results), results, disk: isDiskToBlame ? { ...disk, verdict: 'inconclusive' } : disk };
+  const diskVerdict = measured.some(blamesDisk) ? 'inconclusive' : 'pass';
+  return { verdict: gateVerdict(results), results, disk: { ...disk, verdict: diskVerdict } };
+}
+
+function measuredRules(pairs: readonly Pair[], rules: readonly Rule[]): (Rule & PairedMetric)[] {
+  return rules.flatMap((rule) => {
+    const { metric } = rule;
+    const figures = pairs.map((pair) => ({ baseline: pair.baseline[metric], candidate: pair.candidate[metric] }));
+    const isMeasured = figures.some(({ baseline, candidate }) => baseline || candidate);
+    return isMeasured ? [{ ...metricOf(metric), ...rule, pairs: figures }] : [];
+  });
 }
 
 function medianOf(pairs: readonly Pair[], side: Side, figure: string): number | undefined {
   const values = pairs.flatMap((pair) => pair[side][figure] ?? []);
   return values.length === 0 ? undefined : median(values);
-}
-
-function withoutRatio({
-  metric,
-  baseline,
-  candidate,
-}: Omit<MetricResult, 'text'>): Pick<MetricResult, 'text' | 'obstacle'> {
-  const { name, format } = metricOf(metric);
-  const [before, after] = [baseline, candidate].map((value) => (value === undefined ? 'not measured' : format(value)));
-  const text = `${name}: ${before} for the baseline, ${after} for the candidate.`;
-  return baseline && candidate === 0 ? { text } : { text, obstacle: 'one-sided' };
 }
 
 /** A side whose generator was at its limit could do more. Such a candidate can only pass, and only against a baseline that could not. */
@@ -94,18 +106,18 @@ function isRateOfGenerator(pairs: readonly Pair[], verdict: Verdict): boolean {
 }
 
 /** The metrics for which it is worth measuring more pairs. */
-export function openMetrics({ verdict, results }: Decision): MetricResult[] {
+export function openMetrics({ verdict, results }: Decision): MetricRuling[] {
   if (verdict === 'fail') return [];
   return results.filter((one) => one.action === 'fail' && one.verdict !== 'pass' && one.obstacle === undefined);
 }
 
 /** Its change as a part of its limit: above 1, it is worse by more than that. */
-export function excessOf({ metric, ratio = 1, smallestEffect = 1 }: MetricResult): number {
+export function excessOf({ metric, ratio = 1, smallestEffect = 1 }: MetricFigures): number {
   return (Math.log(ratio) * (metricOf(metric).better === 'lower' ? 1 : -1)) / Math.log1p(smallestEffect);
 }
 
 /** The metrics that fail the gate, the worst first. A fault of the candidate is none. */
-export function failedMetrics(results: readonly MetricResult[]): MetricResult[] {
+export function failedMetrics(results: readonly MetricFigures[]): MetricFigures[] {
   return results
     .filter(({ verdict, action, ratio }) => verdict === 'fail' && action === 'fail' && ratio !== undefined)
     .sort((a, b) => excessOf(b) - excessOf(a));
@@ -116,34 +128,8 @@ export function selfTestVerdict({ pass, fail }: Record<Verdict, number>, isCutSh
   return fail > 0 ? 'fail' : pass > 0 && !isCutShort ? 'pass' : 'inconclusive';
 }
 
-function errorRatesAt(look: number): ErrorRates {
-  const { errorShare } = LOOKS[look]!;
-  return { falseAlarms: ERROR_RATES.falseAlarms * errorShare, missed: ERROR_RATES.missed * errorShare };
-}
-
-interface Judged {
-  readonly rule: Rule & PairedMetric;
-  readonly verdict: Verdict;
-}
-
-function judge(pairs: readonly Pair[], rules: readonly Rule[], look: number): Judged[] {
-  const measured = rules.flatMap((rule) => {
-    const { metric } = rule;
-    const figures = pairs.map((pair) => ({ baseline: pair.baseline[metric], candidate: pair.candidate[metric] }));
-    const isMeasured = figures.some(({ baseline, candidate }) => baseline || candidate);
-    return isMeasured ? [{ ...metricOf(metric), ...rule, pairs: figures }] : [];
-  });
-  // A metric that only warns takes nothing from the error rate of those that decide.
-  const verdicts = new Map<Rule, Verdict>();
-  for (const action of ['fail', 'warn'] as const) {
-    const group = measured.filter((rule) => rule.action === action);
-    worseVerdicts(group, errorRatesAt(look)).forEach((verdict, i) => verdicts.set(group[i]!, verdict));
-  }
-  return measured.map((rule) => ({ rule, verdict: verdicts.get(rule)! }));
-}
-
 /** Metrics that only warn do not count. */
-export function verdictOf(results: readonly Pick<MetricResult, 'action' | 'verdict'>[]): Verdict {
+export function gateVerdict(results: readonly MetricFigures[]): Verdict {
   return worstVerdict(results.filter(({ action }) => action === 'fail').map(({ verdict }) => verdict));
 }
 
@@ -154,28 +140,13 @@ const LEAST_PROBES = 10;
  * Tells how much the disk moved. The sides take turns of a tenth of a second, so that a disk that moves affects both alike. It
  * cannot make the candidate look worse, but it makes the noise larger.
  */
-function witness(pairs: readonly Pair[], rules: readonly Rule[]): DiskWitness {
+function diskSteadiness(pairs: readonly Pair[], rules: readonly Rule[]): DiskRuling {
   const probesMs = ascending(pairs.flatMap(({ diskMs }) => diskMs ?? []));
-  if (probesMs.length === 0) {
-    return {
-      verdict: 'pass',
-      text: 'The disk was not probed, because a side is a running cluster or the sides use different disks.',
-    };
-  }
+  const probes = probesMs.length;
+  if (probes === 0) return { id: 'unprobed' };
   const [fastMs, slowMs] = [interpolatedQuantile(probesMs, 0.1), interpolatedQuantile(probesMs, 0.9)];
-  const took = `a sync took ${formatMs(fastMs)} to ${formatMs(slowMs)}`;
-  if (probesMs.length < LEAST_PROBES) {
-    const text = `${countOf(probesMs.length, 'disk probe')} ${probesMs.length === 1 ? 'is' : 'are'} too few to tell whether the disk was steady: ${took}.`;
-    return { verdict: 'pass', text };
-  }
+  if (probes < LEAST_PROBES) return { id: 'few-probes', probes, fastMs, slowMs };
   const moved = slowMs / fastMs - 1;
-  const effects = rules
-    .filter(({ metric }) => metricOf(metric).followsDisk)
-    .map(({ smallestEffect }) => smallestEffect);
-  const isSteady = moved <= Math.min(...effects);
-  return { verdict: 'pass', moved, text: `${isSteady ? 'The disk was steady' : 'The disk was noisy'}: ${took}.` };
-}
-
-function followsMovedDisk({ metric, smallestEffect }: Rule, verdict: Verdict, { moved = 0 }: DiskWitness): boolean {
-  return verdict === 'inconclusive' && metricOf(metric).followsDisk && moved > smallestEffect;
+  const isSteady = rules.every((rule) => !metricOf(rule.metric).followsDisk || moved <= rule.smallestEffect);
+  return { id: isSteady ? 'steady' : 'noisy', probes, fastMs, slowMs, moved };
 }

@@ -1,20 +1,25 @@
 /** What goes wrong on a side of a gate only now and then. The test of the metrics takes such pairs for noise, so they are counted here. */
-import { countOf, formatMs, type Latency } from '../../results/run/index.ts';
+import type { Latency, Verdict } from '../../results/run/index.ts';
 import { pShiftAbove } from '../../results/stats/index.ts';
 import { judgeDisk } from '../disk/checks.ts';
+import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import type { Reason, Side } from '../../results/gate.ts';
+import type { Side } from '../../results/gate.ts';
 
-export interface Fault {
-  /** `broken` ends the gate. After `unserved`, which a busy machine can cause, the pair is repeated. The others leave it usable. */
-  readonly kind: 'broken' | 'unserved' | 'errors' | 'stall' | 'election';
-  /** Follows "The candidate". */
-  readonly text: string;
-}
+/** `broken` ends the gate. After `unserved`, which a busy machine can cause, the pair is repeated. The others leave it usable. */
+export type Fault = { readonly kind: 'broken' | 'unserved' | 'errors' | 'stall' | 'election' } & (
+  | Ruling<'bad-backup' | 'no-start' | 'no-service' | 'ended' | 'wrong-answer', { message: string }>
+  | Ruling<'failed-requests', { failed: number; scheduled: number; errorCodes: readonly string[] }>
+  | Ruling<'stall', { member: string; measured: number }>
+  | Ruling<'election'>
+);
 
-export interface SideFault extends Fault {
-  readonly side: Side;
-}
+export type SideFault = Fault & { readonly side: Side };
+
+/** `own` and `others` count the faults of one kind: of the candidate, and of the baseline. */
+export type FaultRuling = { readonly verdict: Verdict } & (
+  Ruling<'fault', { last: SideFault; own: number; others: number }> | Ruling<'cut-short'>
+);
 
 interface Answers {
   readonly total: { scheduled: number; completed: number; errorCodes: readonly string[] };
@@ -24,21 +29,21 @@ interface Answers {
 
 /** Of one slice. */
 export function faultOfAnswers({ total, operations, violations }: Answers): Fault | undefined {
-  if (violations.length > 0) return { kind: 'broken', text: `gave a wrong answer: ${violations[0]}` };
-  const failed = total.scheduled - total.completed;
-  const text = `failed ${failed} of ${total.scheduled} requests: ${total.errorCodes.join(', ') || 'not sent'}`;
+  const { scheduled, errorCodes } = total;
+  if (violations.length > 0) return { id: 'wrong-answer', kind: 'broken', message: violations[0]! };
+  const fault = { id: 'failed-requests', failed: scheduled - total.completed, scheduled, errorCodes } as const;
   // A rare kind of request that always fails would otherwise only be missing from the result.
   const lacksKind = Object.values(operations).some(({ completed }) => completed === 0);
-  if (lacksKind || failed > DEFAULT_THRESHOLDS.mostErrorShare.value * total.scheduled)
-    return { kind: 'unserved', text };
-  return total.errorCodes.length > 0 ? { kind: 'errors', text } : undefined;
+  const isUnserved = lacksKind || fault.failed > DEFAULT_THRESHOLDS.mostErrorShare.value * scheduled;
+  if (isUnserved) return { ...fault, kind: 'unserved' };
+  return errorCodes.length > 0 ? { ...fault, kind: 'errors' } : undefined;
 }
 
-export function faultsOfMember(name: string, walFsyncMs: Latency | undefined, leaderChanges = 0): Fault[] {
+export function faultsOfMember(member: string, walFsyncMs: Latency | undefined, leaderChanges = 0): Fault[] {
   const stall = judgeDisk([{ walFsyncMs }]).find(({ id }) => id === 'stall');
-  const faults: Fault[] = leaderChanges > 0 ? [{ kind: 'election', text: 'lost its leader under load' }] : [];
+  const faults: Fault[] = leaderChanges > 0 ? [{ id: 'election', kind: 'election' }] : [];
   if (stall?.verdict !== 'fail') return faults;
-  return [...faults, { kind: 'stall', text: `stalled: a WAL fsync of ${name} took over ${formatMs(stall.measured!)}` }];
+  return [...faults, { id: 'stall', kind: 'stall', member, measured: stall.measured! }];
 }
 
 /**
@@ -56,15 +61,14 @@ export function isToBlame({ side, kind }: SideFault, faults: readonly SideFault[
 }
 
 /** One verdict on the candidate for each kind of fault that occurred. */
-export function judgeFaults(faults: readonly SideFault[], isCutShort = false): Reason[] {
-  const reasons = [...new Set(faults.map(({ kind }) => kind))].map((kind): Reason => {
+export function judgeFaults(faults: readonly SideFault[], isCutShort = false): FaultRuling[] {
+  const reasons = [...new Set(faults.map(({ kind }) => kind))].map((kind): FaultRuling => {
     const of = (side: Side): SideFault[] => faults.filter((fault) => fault.kind === kind && fault.side === side);
     const [own, others] = [of('candidate'), of('baseline')];
     const last = own.at(-1) ?? others.at(-1)!;
-    const counts = ` (candidate: ${countOf(own.length, 'time')}, baseline: ${others.length})`;
-    const text = `The ${last.side} ${last.text}${kind === 'broken' ? '' : counts}`;
-    if (own.length > 0 && isToBlame(last, faults)) return { verdict: 'fail', text };
-    return { verdict: own.length > SAME_CAUSE_FACTOR * others.length ? 'inconclusive' : 'pass', text };
+    const isOwn = own.length > 0 && isToBlame(last, faults);
+    const verdict = isOwn ? 'fail' : own.length > SAME_CAUSE_FACTOR * others.length ? 'inconclusive' : 'pass';
+    return { id: 'fault', verdict, last, own: own.length, others: others.length };
   });
-  return isCutShort ? [...reasons, { verdict: 'inconclusive', text: 'The gate was cut short.' }] : reasons;
+  return isCutShort ? [...reasons, { id: 'cut-short', verdict: 'inconclusive' }] : reasons;
 }

@@ -1,7 +1,8 @@
 /** A virtual machine is faster on some nights than on others. The CPU suite around each run shows by how much. */
-import { formatMs, type Run } from '../../results/run/index.ts';
+import type { Run, SuiteTimes } from '../../results/run/index.ts';
 import { median, sum } from '../../results/stats/index.ts';
-import { differences, MACHINE, type Conditions } from './conditions.ts';
+import type { Ruling } from '../ruling.ts';
+import { differences, isAlike, MACHINE, type Conditions } from './conditions.ts';
 import { LEAST_EARLIER } from './spread.ts';
 
 const SAME_SUITE: Conditions = { ...MACHINE, 'Node.js': (run) => run.environment.node };
@@ -37,27 +38,28 @@ export function slowdownOf(baselines: readonly Run[], candidates: readonly Run[]
   return Math.max(factor, 1 / factor) < LEAST_NAMED_FACTOR ? 1 : factor;
 }
 
-export function speedNotes(baselines: readonly Run[], candidates: readonly Run[]): string[] {
-  const [factor, noisy] = [slowdownOf(baselines, candidates), candidates.flatMap((run) => noiseText(run) ?? [])];
-  const speed = factor > 1 ? `${factor.toFixed(2)} times as slow` : `${(1 / factor).toFixed(2)} times as fast`;
-  return [
-    ...(factor === 1 ? [] : [`For the candidate, the machine was ${speed} in a fixed CPU suite.`]),
-    ...noisy.slice(0, 1).map((text) => `For the candidate, the machine was noisy: ${text}.`),
-  ];
+export type Noise = Ruling<'other-work', { busy: SuiteTimes }> | Ruling<'drift', { beforeMs: number; afterMs: number }>;
+export type SpeedNote = Ruling<'other-speed', { slowdown: number }> | Ruling<'noisy', { noise: Noise }>;
+
+export function speedNotes(baselines: readonly Run[], candidates: readonly Run[]): SpeedNote[] {
+  const slowdown = slowdownOf(baselines, candidates);
+  const notes: SpeedNote[] = slowdown === 1 ? [] : [{ id: 'other-speed', slowdown }];
+  const noise = candidates.map(cpuNoise).find(Boolean);
+  return noise ? [...notes, { id: 'noisy', noise }] : notes;
 }
 
-/** A clause. Undefined if the machine was steady, or was not timed. */
-export function noiseText({ cpuSuite }: Run): string | undefined {
+/** Undefined if the machine was steady, or was not timed. */
+export function cpuNoise({ cpuSuite }: Run): Noise | undefined {
   if (cpuSuite === undefined) return undefined;
-  const { before, after } = cpuSuite;
-  const busy = [before, after].find(({ meanMs, p50Ms }) => meanMs > NOISY_FACTOR * p50Ms);
-  if (busy) return `other work slowed the CPU suite from ${formatMs(busy.p50Ms)} to a mean of ${formatMs(busy.meanMs)}`;
-  if (Math.max(before.p50Ms / after.p50Ms, after.p50Ms / before.p50Ms) <= NOISY_FACTOR) return undefined;
-  return `the CPU suite took ${formatMs(before.p50Ms)} before the run, and ${formatMs(after.p50Ms)} after it`;
+  const busy = [cpuSuite.before, cpuSuite.after].find(({ meanMs, p50Ms }) => meanMs > NOISY_FACTOR * p50Ms);
+  if (busy) return { id: 'other-work', busy };
+  const [beforeMs, afterMs] = [cpuSuite.before.p50Ms, cpuSuite.after.p50Ms];
+  if (Math.max(beforeMs / afterMs, afterMs / beforeMs) <= NOISY_FACTOR) return undefined;
+  return { id: 'drift', beforeMs, afterMs };
 }
 
 function timedLike(one: Run, runs: readonly Run[]): Run[] {
-  return runs.filter((run) => suiteMs(run) > 0 && differences([run, one], SAME_SUITE).length === 0);
+  return runs.filter((run) => suiteMs(run) > 0 && isAlike(run, one, SAME_SUITE));
 }
 
 function isUsual(now: number, then: readonly number[]): boolean {

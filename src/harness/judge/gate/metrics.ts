@@ -1,14 +1,15 @@
 /** What a gate compares, and from which change on it matters. */
-import { formatBytes, formatMs, formatNumber, formatRate } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS, type Limit } from '../thresholds.ts';
 import type { PairedMetric } from './worse.ts';
+
+export type Unit = 'ms' | 'us' | 'bytes' | 'perS' | 'share' | 'count';
 
 interface Metric extends Omit<PairedMetric, 'pairs'> {
   /** `warn`: the metric is shown, but never decides the gate. `off`: it is measured only if the rules ask for it. */
   readonly action: 'fail' | 'warn' | 'off';
   /** Whether a slower disk makes it worse. */
   readonly followsDisk: boolean;
-  readonly format: (value: number) => string;
+  readonly unit: Unit;
 }
 
 /**
@@ -16,22 +17,22 @@ interface Metric extends Omit<PairedMetric, 'pairs'> {
  * matters to an operator, and checked by `npm run bench -- gate-replay`: no false alarm among equal builds.
  */
 export const METRICS = {
-  syncsPerWrite: cost('Syncs of the log per write', 0.02, { format: formatNumber }),
-  commitsPerS: cost('Commits of the database per second', 0.1, { format: formatRate }),
-  diskBytesPerWrite: cost('Bytes written to disk per write', 0.05, { format: formatBytes }),
-  writeCallsPerWrite: cost('System calls that write, per write', 0.05, { format: formatNumber }),
-  peerBytesPerWrite: cost('Bytes sent between members per write', 0.02, { format: formatBytes }),
+  syncsPerWrite: cost('Syncs of the log per write', 0.02, { unit: 'count' }),
+  commitsPerS: cost('Commits of the database per second', 0.1, { unit: 'perS' }),
+  diskBytesPerWrite: cost('Bytes written to disk per write', 0.05, { unit: 'bytes' }),
+  writeCallsPerWrite: cost('System calls that write, per write', 0.05, { unit: 'count' }),
+  peerBytesPerWrite: cost('Bytes sent between members per write', 0.02, { unit: 'bytes' }),
   cpuMsPerWrite: cost('CPU time per write', 0.02),
   writeP50Ms: cost('Response time of a write, p50', 0.05, { followsDisk: true }),
   writeP99Ms: cost('Response time of a write, p99', 0.1, { followsDisk: true, action: 'warn' }),
-  maxRatePerS: cost('Highest rate of writes', 0.05, { better: 'higher', followsDisk: true, format: formatRate }),
+  maxRatePerS: cost('Highest rate of writes', 0.05, { better: 'higher', followsDisk: true, unit: 'perS' }),
   failoverMs: cost('Time without a leader after it was killed', 0.25, { followsDisk: true, action: 'off' }),
   readP50Ms: cost('Read of one object, p50', 0.25),
   listP50Ms: cost('Page of a list, p50', 0.25),
   keysOnlyP50Ms: cost('Keys-only list, p50', 0.25),
   countP50Ms: cost('Count-only list, p50', 0.25),
   cpuMsPerPage: cost('CPU time per page of a list', 0.3),
-  memoryBytes: cost('Memory', 0.15, { format: formatBytes }),
+  memoryBytes: cost('Memory', 0.15, { unit: 'bytes' }),
   watchP50Ms: cost('Delivery of a watch event, p50', 0.25, { followsDisk: true }),
   cpuMsPerChange: cost('CPU time of writes with watches and leases', 0.2),
   updateP50Ms: cost('Update of a watched object, p50', 0.25, { followsDisk: true }),
@@ -45,7 +46,7 @@ export const METRICS = {
   compactionMs: cost('Duration of a compaction', 0.5, { followsDisk: true, action: 'warn' }),
   crowdedReadP50Ms: cost('Read among 1,000 clients, p50', 0.5),
   cpuMsPerRead: cost('CPU time per read of 1,000 clients', 0.25),
-  peakMemoryBytes: cost('Peak memory beside lagging watches', 0.2, { format: formatBytes }),
+  peakMemoryBytes: cost('Peak memory beside lagging watches', 0.2, { unit: 'bytes' }),
   laggingWriteMeanMs: cost('Write beside lagging watches, mean', 1, { followsDisk: true }),
   // A slow follower delays no answer, and makes fewer syncs, so only these show it.
   walFsyncP99Ms: diskCost('WAL fsync p99', DEFAULT_THRESHOLDS.walFsyncHealthyP99),
@@ -58,7 +59,7 @@ export const METRIC_NAMES = Object.keys(METRICS) as (keyof typeof METRICS)[];
 
 const PROFILE_METRICS: ReadonlyMap<string, Metric> = new Map([
   ['cpuMsPerRequest', cost('CPU time per request', 0.1)],
-  ['memoryBytes', cost('Memory', 0.2, { format: formatBytes })],
+  ['memoryBytes', cost('Memory', 0.2, { unit: 'bytes' })],
   ['watchP50Ms', cost('Delivery of a watch event, p50', 0.25, { followsDisk: true })],
   ['p99Ms', cost('Response time, p99', 0.5, { followsDisk: true, action: 'warn' })],
 ]);
@@ -67,7 +68,7 @@ const PROFILE_METRICS: ReadonlyMap<string, Metric> = new Map([
 const RARE_REQUEST = /^(revision |grant lease)/;
 
 function cost(name: string, smallestEffect: number, rest: Partial<Metric> = {}): Metric {
-  return { name, better: 'lower', smallestEffect, action: 'fail', followsDisk: false, format: formatMs, ...rest };
+  return { name, better: 'lower', smallestEffect, action: 'fail', followsDisk: false, unit: 'ms', ...rest };
 }
 
 function diskCost(name: string, limit: Limit): Metric {
@@ -88,7 +89,7 @@ export function knownMetric(key: MetricName): Metric | undefined {
 
 /** A metric that a later release stored is shown by its key. */
 export function metricOf(key: MetricName): Metric {
-  return knownMetric(key) ?? cost(key, 0.25, { format: formatNumber });
+  return knownMetric(key) ?? cost(key, 0.25, { unit: 'count' });
 }
 
 export function isMemory(key: MetricName): boolean {

@@ -1,25 +1,35 @@
 /** What went wrong in stored runs of a candidate, and not in those of its baseline. Their figures alone can look healthy. */
-import { figureAt, formatShare, wrongAnswers, type Run, type Verdict } from '../../results/run/index.ts';
+import { figureAt, worstFirst, wrongAnswers, type Run, type Verdict } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
-import { worstFirst } from '../../results/run/index.ts';
-import { judge } from '../run-reasons.ts';
+import type { Ruling } from '../ruling.ts';
+import { judge, type Judgement } from '../run-reasons.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import type { Reason } from '../../results/gate.ts';
 import { SAME_CAUSE_FACTOR } from './faults.ts';
 
+type Check = Judgement['reasons'][number];
+/** Of the runs of one side, how many did not pass a check. */
+type Misses = readonly [missed: number, runs: number];
+
+export type RunFault = { readonly verdict: Verdict } & (
+  | Ruling<'wrong-answer', { audit: NonNullable<Run['audit']> }>
+  | Ruling<'failed-requests', { measured: number; usualBefore: number; mostBefore: number }>
+  | Ruling<'lost-measurement', { metric: string }>
+  | Ruling<'missed-check', { worst: Check; baseline: Misses; candidate: Misses }>
+);
+
 /** Counts whatever else differs: a wrong answer is wrong on every machine. */
-export function wrongAnswer(candidates: readonly Run[]): Reason[] {
-  const [first] = candidates.flatMap(({ audit }) => (audit === undefined ? [] : wrongAnswers(audit)));
-  return first === undefined ? [] : [{ verdict: 'fail', text: `The candidate gave a wrong answer: ${first}` }];
+export function wrongAnswer(candidates: readonly Run[]): RunFault[] {
+  const audit = candidates.map((run) => run.audit).find((one) => one && wrongAnswers(one).length > 0);
+  return audit ? [{ id: 'wrong-answer', verdict: 'fail', audit }] : [];
 }
 
 /** All runs must be of the same load. */
-export function newFaults(baselines: readonly Run[], candidates: readonly Run[]): Reason[] {
+export function newFaults(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
   return [...failedRequests(baselines, candidates), ...missedChecks(baselines, candidates)];
 }
 
 /** A request that fails is fast and cheap. */
-function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): Reason[] {
+function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
   const shareOf = (run: Run): number => figureAt(run, 'total.errorShare') ?? 0;
   const [before, after] = [baselines.map(shareOf), candidates.map(shareOf)];
   const [mostBefore, mostAfter] = [Math.max(...before), Math.max(...after)];
@@ -30,14 +40,12 @@ function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): 
   );
   const isUsuallyMore = median(after) > mostBefore;
   if (!isUsuallyMore && mostAfter <= excused) return [];
-  const earlier =
-    mostBefore === 0 ? 'none' : `usually ${formatShare(median(before))}, at most ${formatShare(mostBefore)}`;
-  const text = `${formatShare(mostAfter)} of the requests failed in a run of the candidate; of the baseline, ${earlier}.`;
-  return [{ verdict: isUsuallyMore && mostBefore === 0 ? 'fail' : 'inconclusive', text }];
+  const verdict = isUsuallyMore && mostBefore === 0 ? 'fail' : 'inconclusive';
+  return [{ id: 'failed-requests', verdict, measured: mostAfter, usualBefore: median(before), mostBefore }];
 }
 
 /** The checks of a single run: the disk of each member, elections, limits. All runs are judged anew, by the limits of the candidate. */
-function missedChecks(baselines: readonly Run[], candidates: readonly Run[]): Reason[] {
+function missedChecks(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
   const { profile } = candidates[0]!;
   const [before, after] = [baselines, candidates].map((runs) =>
     runs.map((run) => judge({ ...run, profile, partial: false }).reasons),
@@ -47,14 +55,13 @@ function missedChecks(baselines: readonly Run[], candidates: readonly Run[]): Re
     const [then, now] = [before!, after!].map((side) => side.map((all) => all.find((one) => one.metric === metric)));
     // Only an assessment probes the disk.
     const isRequired = !metric.startsWith('disk.') && shareWith(then!, 'pass') > MAJORITY;
-    const lost = `A run of the candidate lacks a measurement that the baseline has: ${metric}.`;
-    const missing: Reason[] = isRequired && now!.includes(undefined) ? [{ verdict: 'inconclusive', text: lost }] : [];
-    return [...missedCheck(then!, now!), ...missing];
+    const lost: RunFault = { id: 'lost-measurement', verdict: 'inconclusive', metric };
+    return [...missedCheck(then!, now!), ...(isRequired && now!.includes(undefined) ? [lost] : [])];
   });
 }
 
 /** One check in each run of a side. Some, such as that of stalls, are absent unless they find something. */
-type Checks = readonly (Reason | undefined)[];
+type Checks = readonly (Check | undefined)[];
 
 const MAJORITY = 0.5;
 
@@ -62,18 +69,16 @@ function shareWith(checks: Checks, ...verdicts: Verdict[]): number {
   return checks.filter((check) => check !== undefined && verdicts.includes(check.verdict)).length / checks.length;
 }
 
-function missedCheck(before: Checks, after: Checks): Reason[] {
+function missedCheck(before: Checks, after: Checks): RunFault[] {
   const [worst] = worstFirst(after.filter((check) => check !== undefined));
   if (worst === undefined || worst.verdict === 'pass') return [];
   const missed = (checks: Checks): number => shareWith(checks, 'fail', 'inconclusive');
   const [failedBefore, failedAfter] = [shareWith(before, 'fail'), shareWith(after, 'fail')];
-  const count = (checks: Checks): string => `${Math.round(missed(checks) * checks.length)} of ${checks.length}`;
-  const text = `${worst.text} Runs that did not pass this check: candidate ${count(after)}, baseline ${count(before)}.`;
-  if (failedAfter > MAJORITY && failedBefore === 0 && missed(before) < MAJORITY) return [{ verdict: 'fail', text }];
+  const count = (checks: Checks): Misses => [Math.round(missed(checks) * checks.length), checks.length];
+  const isClear = failedAfter > MAJORITY && failedBefore === 0 && missed(before) < MAJORITY;
   // A figure near its limit is inconclusive now and then, on either side.
   const isMoreOften = failedAfter > SAME_CAUSE_FACTOR * failedBefore || missed(after) - missed(before) > MAJORITY;
   const isNew = before.every((check) => check === undefined);
-  return [
-    isMoreOften || isNew ? { verdict: 'inconclusive', text } : { verdict: 'pass', text: `As in the baseline: ${text}` },
-  ];
+  const verdict = isClear ? 'fail' : isMoreOften || isNew ? 'inconclusive' : 'pass';
+  return [{ id: 'missed-check', verdict, worst, baseline: count(before), candidate: count(after) }];
 }

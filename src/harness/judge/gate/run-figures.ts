@@ -1,50 +1,39 @@
 /** The figures by which stored runs are compared. */
 import { definedOf } from '../../../common/base/defined.ts';
-import {
-  figureAt,
-  formatBytes,
-  formatMs,
-  formatNumber,
-  formatRate,
-  formatShare,
-  type Run,
-} from '../../results/run/index.ts';
+import { figureAt, type Run } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import type { Comparison } from '../../results/gate.ts';
-import { METRICS } from './metrics.ts';
+import { METRICS, type Unit } from './metrics.ts';
 import type { PairedMetric } from './worse.ts';
 
 export interface RunFigure extends Pick<PairedMetric, 'name' | 'better' | 'limitMs'> {
   readonly path: string;
   /** The change that matters between nights: 0.2 is 20 %. Assumed, and larger than in a gate, where turns cancel the noise. */
   readonly step: number;
-  readonly format: (value: number) => string;
+  readonly unit: Unit;
 }
 
-function figure(name: string, path: string, step: number, format = formatMs): RunFigure {
-  return { name, path, step, format, better: 'lower' };
+function figure(name: string, path: string, step: number, unit: Unit = 'ms'): RunFigure {
+  return { name, path, step, unit, better: 'lower' };
 }
 
 export const P50 = figure('Response time p50', 'total.responseMs.p50', 0.5);
 export const P99 = figure('Response time p99', 'total.responseMs.p99', 2);
-export const RATE: RunFigure = {
-  ...figure('Requests per second', 'total.ratePerS', 0.2, formatRate),
-  better: 'higher',
-};
-export const CPU = figure('CPU time per request', 'server.cpuUsPerOp', 0.2, (us) => formatMs(us / 1_000));
-export const MEMORY = figure('Memory', 'server.rssBytes', 0.5, formatBytes);
+export const RATE: RunFigure = { ...figure('Requests per second', 'total.ratePerS', 0.2, 'perS'), better: 'higher' };
+export const CPU = figure('CPU time per request', 'server.cpuUsPerOp', 0.2, 'us');
+export const MEMORY = figure('Memory', 'server.rssBytes', 0.5, 'bytes');
 
 /** Those of tables and trends. */
 export const FIGURES = [
   P50,
   P99,
   RATE,
-  figure('Requests that failed', 'total.errorShare', 0.2, formatShare),
+  figure('Requests that failed', 'total.errorShare', 0.2, 'share'),
   figure('WAL fsync p99', 'server.walFsyncMs.p99', 0.2),
-  figure('WAL fsyncs', 'server.walFsyncs', 0.2, formatNumber),
+  figure('WAL fsyncs', 'server.walFsyncs', 0.2, 'count'),
   CPU,
   MEMORY,
-  figure('Database', 'server.dbSizeBytes', 0.2, formatBytes),
+  figure('Database', 'server.dbSizeBytes', 0.2, 'bytes'),
   figure('CPU suite of the machine', 'cpuSuite.p50Ms', 0.2),
 ];
 
@@ -72,11 +61,8 @@ export function detailsOf(baselines: readonly Run[]): RunFigure[] {
 }
 
 /** Whether a candidate lacks the figure, or they are typically worse by its step. Details are too many and too noisy to test them all. */
-export function standsOut(
-  { path, step, limitMs = 0 }: RunFigure,
-  baselines: readonly Run[],
-  candidates: readonly Run[],
-): boolean {
+export function standsOut(figure: RunFigure, baselines: readonly Run[], candidates: readonly Run[]): boolean {
+  const { path, step, limitMs = 0 } = figure;
   const [before, after] = [valuesAt(baselines, path), valuesAt(candidates, path)];
   if (before.length === 0) return false;
   return after.length < candidates.length || median(after) > Math.max((1 + step) * median(before), limitMs);

@@ -1,6 +1,6 @@
 /** Is the candidate worse? The one rule of `gate` and `compare`: Wilcoxon's signed-rank test on the ratios of the pairs. */
-import { formatMs, formatNumber, formatShare, type Verdict } from '../../results/run/index.ts';
-import { holmAdjusted, pShiftAbove, pShiftBelow, ratioOf, type PairedFigure } from '../../results/stats/index.ts';
+import type { Verdict } from '../../results/run/index.ts';
+import { holmAdjusted, pShiftAbove, pShiftBelow, type PairedFigure } from '../../results/stats/index.ts';
 
 export interface PairedMetric {
   readonly name: string;
@@ -25,14 +25,8 @@ export const ERROR_RATES: ErrorRates = { falseAlarms: 0.01, missed: 0.05 };
 /** A verdict for each metric: `fail` if it is worse by more than its smallest effect, `pass` if it is shown not to be. */
 export function worseVerdicts(metrics: readonly PairedMetric[], { falseAlarms, missed }: ErrorRates): Verdict[] {
   const excesses = metrics.map((metric) => metric.pairs.flatMap((pair) => excessOf(pair, metric) ?? []));
-  const pWorse = holmAdjusted(
-    excesses.map((excess) =>
-      pShiftAbove(
-        excess.filter((one) => one < Infinity),
-        0,
-      ),
-    ),
-  );
+  const proven = excesses.map((excess) => excess.filter((one) => one < Infinity));
+  const pWorse = holmAdjusted(proven.map((excess) => pShiftAbove(excess, 0)));
   return excesses.map((excess, i) => {
     if (pWorse[i]! <= falseAlarms) return 'fail';
     // Needs no correction, because every metric must pass.
@@ -54,13 +48,4 @@ function excessOf({ baseline, candidate }: PairedFigure, metric: PairedMetric): 
 /** With a lower rate of false alarms no difference is large enough to fail: the smallest p-value of n pairs is 2^-n. */
 export function leastFalseAlarms(pairCount: number, metricCount: number): number {
   return metricCount * 2 ** -pairCount;
-}
-
-/** The verdict of a measured metric in one sentence. `undecided`: the words for `inconclusive`. */
-export function worseText(metric: PairedMetric, verdict: Verdict, undecided: string): string {
-  const { name, pairs, smallestEffect, limitMs } = metric;
-  const { ratio, interval } = ratioOf(pairs);
-  const worse = `${limitMs === undefined ? '' : `both over ${formatMs(limitMs)} and `}worse by more than ${formatShare(smallestEffect)}`;
-  const meaning = { fail: worse, pass: `not ${worse}`, inconclusive: undecided }[verdict];
-  return `${name}: ${formatNumber(ratio)} × the baseline (${formatNumber(interval[0])} to ${formatNumber(interval[1])}), ${meaning}.`;
 }

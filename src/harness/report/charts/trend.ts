@@ -1,10 +1,9 @@
 import type { HistoryEntry, Trend } from '../../results/gate.ts';
 import { largest } from '../../results/stats/index.ts';
 import { MARKS } from '../blocks.ts';
+import { shownMetric } from '../wording/gate.ts';
 import { horizontalLine, linesLegend, verticalLines, scaled } from './axes.ts';
 import { type Chart, COLOUR, SERIES, type WidthName } from './draw.ts';
-
-type Format = (value: number) => string;
 
 const DAY_MS = 86_400_000;
 
@@ -19,14 +18,10 @@ export function dateText(iso: string): string {
 }
 
 /** One metric over the dates, with its changes, and each version where it began. */
-export function trendChart(
-  entries: readonly HistoryEntry[],
-  trend: Trend,
-  name: string,
-  format: Format,
-): Chart | undefined {
+export function trendChart(entries: readonly HistoryEntry[], trend: Trend): Chart | undefined {
+  const { name, format } = shownMetric(trend.metric);
   if (entries.length < 2) return undefined;
-  const lines = trend.baselines === undefined ? [trend.values] : [trend.values, trend.baselines];
+  const lines = [trend.values, ...(trend.baselines ? [trend.baselines] : [])];
   const labels = lines.length === 1 ? [name] : ['Candidate', 'Baseline'];
   const cell = (value: number | null = null): string => (value === null ? '–' : format(value));
   return {
@@ -44,7 +39,7 @@ export function trendChart(
     description: `${entries.length} results; the newest has ${cell(trend.values.at(-1))}.`,
     height: 130,
     top: 24,
-    spec: (width) => spec(entries, trend, lines, format, width),
+    spec: (width) => spec(entries, trend, width),
     table: {
       columns: ['Date', 'Version', ...labels],
       rows: entries.map(({ startedAt, version }, i) => [
@@ -56,13 +51,10 @@ export function trendChart(
   };
 }
 
-function spec(
-  entries: readonly HistoryEntry[],
-  { changes, limit }: Trend,
-  lines: readonly Trend['values'][],
-  format: Format,
-  width: WidthName,
-): object {
+function spec(entries: readonly HistoryEntry[], trend: Trend, width: WidthName): object {
+  const { changes, limit, values, baselines } = trend;
+  const { format, unit } = shownMetric(trend.metric);
+  const lines = baselines ? [values, baselines] : [values];
   const times = entries.map(({ startedAt }) => Date.parse(startedAt));
   const spanMs = Math.max(1, times.at(-1)! - times[0]!);
   const gapMs = spanMs / (width === 'wide' ? 6 : 2);
@@ -70,7 +62,7 @@ function spec(
   const labelExpr = `utcFormat(datum.value, '${spanMs < 6 * DAY_MS ? '%-d %b %H:%M' : '%-d %b %Y'}')`;
   const timeAxis = { values: apart(times, gapMs), labelExpr, labelFlush: true };
   const x = scaled('t', domain, timeAxis, { nice: false, zero: false });
-  const ticks = roundTicks(largest([...lines.flat(), limit].map((value) => value ?? 0)), format);
+  const ticks = roundTicks(largest([...lines.flat(), limit].map((value) => value ?? 0)), unit === 'bytes');
   const axis = {
     values: ticks,
     labelFontSize: 11,
@@ -109,10 +101,10 @@ function apart(times: readonly number[], gapMs: number): number[] {
   return kept;
 }
 
-/** From 0 to above `most`. Bytes are round in powers of two. */
-function roundTicks(most: number, format: Format): number[] {
+/** From 0 to above `most`. From a KiB on, bytes are round in powers of two. */
+function roundTicks(most: number, isBytes: boolean): number[] {
   const rough = (most > 0 ? most : 1) / 4;
-  const base = format(most).includes('iB') ? 2 : 10;
+  const base = isBytes && most >= 1023.5 ? 2 : 10;
   const magnitude = base ** Math.floor(Math.log(rough) / Math.log(base));
   const step = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= rough) ?? 10);
   return Array.from({ length: Math.floor((4 * rough) / step) + 2 }, (_, i) => i * step);

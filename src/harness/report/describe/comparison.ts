@@ -1,9 +1,8 @@
 /** Stored runs of a baseline and a candidate. */
-import { FIGURES } from '../../judge/gate/run-figures.ts';
-import { formatNumber, type Verdict } from '../../results/run/index.ts';
+import type { Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, type Cell, list, section, table } from '../blocks.ts';
 import type { ResultOf } from '../result.ts';
-import { changeText } from './gate-summary.ts';
+import { changeText, shownMetric } from '../wording/gate.ts';
 import { ifKnown, reasonList } from './parts.ts';
 
 const HEADLINE: Readonly<Record<Verdict, string>> = {
@@ -22,7 +21,7 @@ export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
   const cause = first?.change && largest ? `${largest.name} ${changeText(largest.ratio)}.` : first?.text;
   const text = cause === undefined ? `${HEADLINE[verdict]}.` : `${HEADLINE[verdict]}: ${cause}`;
   const rows = figures.map(({ name, path, baseline, candidate, ratio, limit }) => {
-    const format = FIGURES.find((figure) => figure.path === path)?.format ?? formatNumber;
+    const { format } = shownMetric(path);
     const cell = (value: number): Cell =>
       value > (limit ?? Infinity) ? { mark: 'warning', text: format(value) } : format(value);
     return [name, cell(baseline), cell(candidate), ifKnown(ratio, changeText) ?? '', ifKnown(limit, format) ?? ''];

@@ -19,7 +19,6 @@ import {
 import { type Change, changesChart } from '../charts/changes.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
 import {
-  changeText,
   figuresOf,
   gateSummary,
   hasFigures,
@@ -31,6 +30,7 @@ import {
   PAIRED,
   worstMetricsFirst,
 } from './gate-summary.ts';
+import { changeText } from '../wording/gate.ts';
 import { acceptSection, whereSection } from './gate-cause.ts';
 import { ifKnown, joined, labelsOf, runAgain } from './parts.ts';
 import { snapshotTable } from './snapshot.ts';
@@ -46,48 +46,33 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
     return joined([target, known && `(${known})`], ' ');
   };
   const about = `${side(gate.candidate)} against ${side(gate.baseline)}: ${countOf(pairs, 'pair')} in ${formatSeconds(Math.round(gate.durationS))}`;
-  const head = answer({ subject: 'Gate', ...gateSummary(gate), namesVerdict: true, partial, about, startedAt });
-  if (summary) return [head, whereSection(gate), acceptSection(gate)];
+  const summed = answer({ subject: 'Gate', ...gateSummary(gate), namesVerdict: true, partial, about, startedAt });
+  const head = [summed, whereSection(gate), acceptSection(gate)];
+  if (summary) return head;
   const results = worstMetricsFirst(gate.results).filter(hasFigures);
   const columns = ['Metric', 'Change', '95% interval', 'Baseline', 'Candidate', 'Limit', 'Smallest detectable change'];
   const rows = results.map(rowOf);
   const data = { columns, rows: rows.map((row) => row.map((cell) => itemOf(cell).text)) };
-  const all = table({
-    columns,
-    rows,
-    note: `${PAIRED} The smallest detectable change is found in nine of ten gates on this machine.`,
-  });
+  const note = `${PAIRED} The smallest detectable change is found in nine of ten gates on this machine.`;
+  const all = table({ columns, rows, note });
   const labels = labelsOf(environment).join(', ');
+  const disk = pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '';
   return [
     head,
-    whereSection(gate),
-    acceptSection(gate),
     section(
       'What was measured',
       inShort(all),
       folded(`All ${countOf(rows.length, 'metric')}`, all),
       chart('changes', () => changesChart(results.flatMap(changeOf), data)),
       snapshotTable({ Baseline: gate.baseline.snapshot, Candidate: gate.candidate.snapshot }),
-      list(
-        [
-          pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '',
-          ...gate.notes.filter(isCoverage),
-          labels && `Labels: ${labels}`,
-        ].filter(Boolean),
-      ),
+      list([disk, ...gate.notes.filter(isCoverage), labels && `Labels: ${labels}`].filter(Boolean)),
     ),
     runAgain(gate.command, environment),
   ];
 }
 
-export function describeSelfTest({
-  verdict,
-  gates,
-  fail,
-  pass,
-  inconclusive,
-  documents,
-}: ResultOf<'gate-self-test'>): Blocks {
+export function describeSelfTest(test: ResultOf<'gate-self-test'>): Blocks {
+  const { verdict, gates, fail, pass, inconclusive, documents } = test;
   const text = `${gates} gates of equal sides: ${fail} false alarms, ${pass} passed, ${inconclusive} inconclusive`;
   return [
     inShort(line(text)),

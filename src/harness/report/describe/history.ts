@@ -1,13 +1,11 @@
 /** Runs or gates over the dates. */
-import { FIGURES } from '../../judge/gate/run-figures.ts';
 import type { History, HistoryEntry, Series } from '../../results/gate.ts';
-import { metricOf } from '../../judge/gate/metrics.ts';
 import { LEAST_FOR_CHANGE } from '../../judge/gate/spread.ts';
 import { countOf } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import { answer, type Blocks, chart, type DataTable, detail, inShort, list, section, table } from '../blocks.ts';
 import { dateText, trendChart } from '../charts/trend.ts';
-import { changeText } from './gate-summary.ts';
+import { changeText, shownMetric } from '../wording/gate.ts';
 import { ifKnown, joined, labelsOf } from './parts.ts';
 
 const ROWS_ON_TERMINAL = 10;
@@ -37,19 +35,12 @@ export function describeHistory({ series, warnings }: History): Blocks {
 function describeSeries(series: Series, number: number): Blocks {
   const { entries, trends } = series;
   const rows = trends.map(({ metric, values, limit }) => {
-    const { name, format } = named(metric);
+    const { name, format } = shownMetric(metric);
     const known = values.filter((value) => value !== null);
-    return [
-      name,
-      ...[Math.min(...known), median(known), Math.max(...known), values.at(-1), limit].map(
-        (value) => ifKnown(value, format) ?? '–',
-      ),
-    ];
+    const figures = [Math.min(...known), median(known), Math.max(...known), values.at(-1), limit];
+    return [name, ...figures.map((value) => ifKnown(value, format) ?? '–')];
   });
-  const charts = trends.map((trend, i) => {
-    const { name, format } = named(trend.metric);
-    return chart(`trend-${number}-${i}`, () => trendChart(entries, trend, name, format));
-  });
+  const charts = trends.map((trend, i) => chart(`trend-${number}-${i}`, () => trendChart(entries, trend)));
   return section(
     series.name,
     list(changesIn(series).map(({ text }) => text)),
@@ -60,14 +51,10 @@ function describeSeries(series: Series, number: number): Blocks {
   );
 }
 
-function named(metric: string): { name: string; format: (value: number) => string } {
-  return FIGURES.find(({ path }) => path === metric) ?? metricOf(metric);
-}
-
 function changesIn({ entries, trends }: Series): { size: number; short: string; text: string }[] {
   return trends.flatMap(({ metric, changes }) =>
     changes.map(({ index, before, after }) => {
-      const { name, format } = named(metric);
+      const { name, format } = shownMetric(metric);
       const entry = entries[index]!;
       const old = factsOf(entries[index - 1]!);
       const news = factsOf(entry)

@@ -1,5 +1,5 @@
 /** Parts that several reports have in common. */
-import { noiseText } from '../../judge/gate/machine-speed.ts';
+import { cpuNoise } from '../../judge/gate/machine-speed.ts';
 import { type Environment, formatBytes, formatMs, type Latency, type Run } from '../../results/run/index.ts';
 import {
   type Blocks,
@@ -16,6 +16,7 @@ import {
 } from '../blocks.ts';
 import { type LabelledLatency, percentileChart } from '../charts/distribution.ts';
 import { SERIES } from '../charts/draw.ts';
+import { noiseText } from '../wording/comparison.ts';
 
 /** The known parts, in one line. */
 export function joined(parts: readonly (string | false | null | undefined)[], separator = ' · '): string {
@@ -89,7 +90,7 @@ export function machineFacts(machine: Environment | undefined): Fact[] {
 
 /** Undefined for a run that was not timed. */
 export function speedText(run: Run): string | undefined {
-  const noise = ifKnown(noiseText(run), (text) => `noisy: ${text}`);
+  const noise = ifKnown(cpuNoise(run), (one) => `noisy: ${noiseText(one)}`);
   return ifKnown(run.cpuSuite, ({ p50Ms }) => joined([`${formatMs(p50Ms)} for a round of the CPU suite`, noise], '; '));
 }
 

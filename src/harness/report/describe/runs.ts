@@ -1,6 +1,6 @@
 /** Several runs side by side, and each in full. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { historyOf } from '../../judge/gate/history.ts';
+import { historyOf } from '../history.ts';
 import {
   figureAt,
   formatInstant,

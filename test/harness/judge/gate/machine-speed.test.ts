@@ -1,7 +1,7 @@
 /** Nights on a machine whose speed varies, with the times of the CPU suite. */
 import { expect, it } from 'vitest';
 import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
-import { historyOf } from '../../../../src/harness/judge/gate/history.ts';
+import { historyOf } from '../../../../src/harness/report/history.ts';
 import { noiseText } from '../../../../src/harness/judge/gate/machine-speed.ts';
 import { compareWithHistory } from '../../../../src/harness/judge/gate/newest.ts';
 import { render } from '../../../../src/harness/report/index.ts';

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
-import { historyOf } from '../../../../src/harness/judge/gate/history.ts';
+import { historyOf } from '../../../../src/harness/report/history.ts';
 import { cpuUsAtSpeedOf } from '../../../../src/harness/judge/gate/machine-speed.ts';
 import { compareWithHistory } from '../../../../src/harness/judge/gate/newest.ts';
 import { presentLevel, spreadVerdicts, type SeriesMetric } from '../../../../src/harness/judge/gate/spread.ts';

@@ -1,10 +1,10 @@
 /** Runs or gates over time: each metric by date, and where it changed. */
-import { definedOf } from '../../../common/base/defined.ts';
-import { figureAt, type Run } from '../../results/run/index.ts';
-import type { GateDocument, History, HistoryEntry, Series, Trend } from '../../results/gate.ts';
-import { metricOf } from './metrics.ts';
-import { FIGURES, limitOf } from './run-figures.ts';
-import { lastingChanges } from './spread.ts';
+import { definedOf } from '../../common/base/defined.ts';
+import { figureAt, type Run } from '../results/run/index.ts';
+import type { GateDocument, History, HistoryEntry, Series, Trend } from '../results/gate.ts';
+import { metricOf } from '../judge/gate/metrics.ts';
+import { FIGURES, limitOf } from '../judge/gate/run-figures.ts';
+import { lastingChanges } from '../judge/gate/spread.ts';
 
 export type Dated = Run | Omit<GateDocument, 'pairs'>;
 
