@@ -3,7 +3,8 @@
 import type { Diagnosis } from './results/diagnosis/schema.ts';
 import { UsageError } from '../common/base/errors.ts';
 import { planSettingsText } from './capacity/index.ts';
-import { SETTING_FORMATS, worstProbe, type SettingFormat } from './judge/index.ts';
+import { worstProbe } from './judge/index.ts';
+import { SETTING_FORMATS, type SettingFormat } from './report/wording/settings-text.ts';
 import {
   answered,
   render as renderOne,

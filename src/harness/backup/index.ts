@@ -2,6 +2,7 @@
 import { BoltDamage } from '../../common/bolt/reader.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { judgeBackup, type BackupEvidence } from '../judge/index.ts';
+import { wordedBackup } from '../report/wording/backup.ts';
 import { worstVerdict } from '../results/run/index.ts';
 import { inspectBackup } from './inspect.ts';
 import { restoreBackup, type RestoreOptions } from './restore.ts';
@@ -26,7 +27,7 @@ export async function checkBackups(files: readonly string[], options: CheckOptio
   for (const path of files) beside.push(await checkFile(path, true, options));
   const results = beside.map((one) => ({
     file: one.file,
-    ...judgeBackup(one, { previous, beside }, options.minShare),
+    ...wordedBackup(judgeBackup(one, { previous, beside }, options.minShare)),
     ...one.figures,
     ...(one.restored && { restoreS: one.restored.restoreS }),
   }));

@@ -13,6 +13,7 @@ import {
 } from '../../common/disk-models/index.ts';
 import { judgeModel, longestModelledMs } from '../judge/index.ts';
 import { diskNeed, type DiskLoad, growthFactor, judgeFit, speedOf, speedUnder } from '../judge/plan/index.ts';
+import { fitText } from '../report/wording/disk-models.ts';
 import type { Offer } from './document.ts';
 
 /** `given` is what its name fixes, as in `gp3:100GiB`. Only a disk that was named has it. */
@@ -100,13 +101,16 @@ export function offerOf(disk: Sized, demand: Demand): Offer {
   const { name, confidence, sources, sized, savedS } = disk;
   const { type } = productOfDisk(disk);
   const usable = speedUnder(disk, demand.load);
+  const { verdict, ruling, ...fit } = judgeFit(disk, demand.load, sized.sizeGiB * GIB, usable);
   return {
     name,
     // The title of a model names the size and IOPS that a run simulates.
     title: type ? disk.title.split(',')[0]! : disk.title,
     confidence,
     sources,
-    ...judgeFit(disk, demand.load, sized.sizeGiB * GIB, usable),
+    verdict,
+    text: fitText(ruling),
+    ...fit,
     growthFactor: growthFactor(disk, demand.today),
     syncP50Ms: modelQuantileMs(disk, 0.5),
     longestSyncMs: longestModelledMs(disk),

@@ -1,7 +1,8 @@
 /** The plan for a cluster: what its etcd needs, which disks carry it, how far it can grow, and what makes it smaller. */
 import { UsageError } from '../../common/base/errors.ts';
 import { providerOf, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
-import { DEFAULT_THRESHOLDS, pasteText, plannedTimeouts, type SettingFormat } from '../judge/index.ts';
+import { DEFAULT_THRESHOLDS, plannedTimeouts } from '../judge/index.ts';
+import { pasteText, type SettingFormat } from '../report/wording/settings-text.ts';
 import type { DiskLoad } from '../judge/plan/index.ts';
 import { formatBytes, formatMs, formatNumber, formatShare } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';

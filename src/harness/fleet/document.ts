@@ -2,7 +2,8 @@
 import { z } from 'zod';
 import { definedOf } from '../../common/base/defined.ts';
 import { judgedLatency, type PeerRtt } from '../probe/index.ts';
-import { hostVerdict, judgeFleet, peerTimeouts } from '../judge/index.ts';
+import { hostVerdict, judgeFleet } from '../judge/index.ts';
+import { peerTimeouts } from '../report/wording/settings.ts';
 import { formatMs, isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
 import { writeWaits } from './write-wait.ts';
 import { documentOf, fields, flag, listOf, number, object, text, texts, verdict } from '../results/run/fields.ts';

@@ -1,5 +1,6 @@
 /** Whether a backup can be relied on. */
-import { countOf, formatBytes, formatCount, formatSeconds, formatShare, type Verdict } from '../results/run/index.ts';
+import type { Verdict } from '../results/run/index.ts';
+import type { Ruling } from './ruling.ts';
 
 /** What reading and restoring a file showed. */
 export interface BackupEvidence {
@@ -19,28 +20,30 @@ export interface Restored {
   readonly isLocked: boolean;
 }
 
+export type BackupRuling = { readonly verdict: Verdict } & (
+  | Ruling<'damaged' | 'unread' | 'differs', { why: string }>
+  | Ruling<'empty'>
+  | Ruling<'few-keys', { keys: number; mostKeys: number; minShare: number }>
+  | Ruling<'locked' | 'restores', { restoreS: number; keys: number; bytes: number }>
+  | Ruling<'previous-unread', { restoreS: number; file: string; why: string }>
+);
+
 /** It is compared with the `previous` backups, and with those `beside` it, which get a verdict of their own. */
 export function judgeBackup(
   { unread, figures: { keys, bytes } = { keys: 0, bytes: 0 }, restored }: BackupEvidence,
   { previous, beside }: Readonly<Record<'previous' | 'beside', readonly BackupEvidence[]>>,
   minShare: number,
-): { verdict: Verdict; text: string } {
-  if (unread?.isDamaged) return { verdict: 'fail', text: `This backup cannot be restored: ${unread.why}.` };
-  if (unread) return { verdict: 'inconclusive', text: `This backup could not be checked: ${unread.why}.` };
+): BackupRuling {
+  if (unread?.isDamaged) return { id: 'damaged', verdict: 'fail', why: unread.why };
+  if (unread) return { id: 'unread', verdict: 'inconclusive', why: unread.why };
   // Only an empty one is not restored.
-  if (restored === undefined) return { verdict: 'fail', text: 'This backup is empty: it has no keys.' };
+  if (restored === undefined) return { id: 'empty', verdict: 'fail' };
   const { restoreS, difference, isLocked } = restored;
-  if (difference) return { verdict: 'fail', text: `The restored etcd differs from this backup: ${difference}.` };
+  if (difference) return { id: 'differs', verdict: 'fail', why: difference };
   const mostKeys = Math.max(0, ...[...previous, ...beside].map(({ figures }) => figures?.keys ?? 0));
-  if (keys < minShare * mostKeys) {
-    const text = `This backup has only ${countOf(keys, 'key')}, and another one has ${formatCount(mostKeys)}. If that is right, lower --min-share (${formatShare(minShare)}).`;
-    return { verdict: 'fail', text };
-  }
-  const restores = `This backup restores in ${formatSeconds(restoreS)}`;
-  const other = previous.find((one) => one.unread !== undefined);
-  const doubt = isLocked
-    ? 'its keys were not compared: add --user root:PASSWORD'
-    : other && `--previous ${other.file} could not be read: ${other.unread?.why}`;
-  if (doubt !== undefined) return { verdict: 'inconclusive', text: `${restores}, but ${doubt}.` };
-  return { verdict: 'pass', text: `${restores}: ${countOf(keys, 'key')}, ${formatBytes(bytes)}.` };
+  if (keys < minShare * mostKeys) return { id: 'few-keys', verdict: 'fail', keys, mostKeys, minShare };
+  if (isLocked) return { id: 'locked', verdict: 'inconclusive', restoreS, keys, bytes };
+  const [other] = previous.flatMap((one) => (one.unread ? { file: one.file, why: one.unread.why } : []));
+  if (other) return { id: 'previous-unread', verdict: 'inconclusive', restoreS, ...other };
+  return { id: 'restores', verdict: 'pass', restoreS, keys, bytes };
 }

@@ -1,34 +1,33 @@
 /** Verdicts on a disk model, and on a run that it slowed down. */
 import { type DiskModel, modelQuantileMs } from '../../common/disk-models/index.ts';
-import { formatMs, isMeasured, type Run, type Verdict } from '../results/run/index.ts';
+import { isMeasured, type Run, type Verdict } from '../results/run/index.ts';
 import { stallLimitMs } from './disk/stalls.ts';
+import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 const HEARTBEAT_MS = DEFAULT_THRESHOLDS.heartbeatDefault.value;
 
+export type ModelRuling = { readonly verdict: Verdict } & (
+  | Ruling<'assumed' | 'p99', { measured: number; needed: number; isProbed: boolean }>
+  | Ruling<'stall' | 'hiccups', { measured: number }>
+  | Ruling<'objection', { objection: NonNullable<DiskModel['objection']> }>
+);
+
 /** How the disk is without any other limit. */
-export function judgeModel(model: DiskModel): { verdict: Verdict; text: string } {
-  const p99Ms = modelQuantileMs(model, 0.99);
-  if (model.confidence === 'low') {
-    const side = p99Ms < LIMIT_MS ? 'probably fast enough' : 'probably too slow';
-    return { verdict: 'inconclusive', text: `${side}, but its fsync p99 of ${formatMs(p99Ms)} is assumed` };
-  }
+export function judgeModel(model: DiskModel): ModelRuling {
+  const { confidence, objection } = model;
+  const p99 = { measured: modelQuantileMs(model, 0.99), needed: LIMIT_MS, isProbed: confidence === 'measured' };
+  if (confidence === 'low') return { id: 'assumed', verdict: 'inconclusive', ...p99 };
   // Figures that the probe did not trust decide nothing.
-  if (model.objection !== undefined) return { verdict: model.objection.verdict, text: model.objection.text };
-  const from = model.confidence === 'measured' ? 'as probed' : '(fitted to published measurements)';
-  const text = `fsync p99 of ${formatMs(p99Ms)} ${from}; etcd needs under ${formatMs(LIMIT_MS)}`;
-  if (p99Ms >= LIMIT_MS) return { verdict: 'fail', text };
-  const longestMs = longestModelledMs(model);
-  if (longestMs >= stallLimitMs()) {
-    return { verdict: 'fail', text: `it stands still for ${formatMs(longestMs)}, which costs etcd its leader` };
-  }
-  const stallMs = modelQuantileMs(model, 0.999);
+  if (objection !== undefined) return { id: 'objection', verdict: objection.verdict, objection };
+  if (p99.measured >= LIMIT_MS) return { id: 'p99', verdict: 'fail', ...p99 };
+  const [longestMs, p999Ms] = [longestModelledMs(model), modelQuantileMs(model, 0.999)];
+  if (longestMs >= stallLimitMs()) return { id: 'stall', verdict: 'fail', measured: longestMs };
   // Under a plan, the probe has judged what such hiccups cost.
-  if (stallMs >= HEARTBEAT_MS && model.volume?.probedFor === undefined) {
-    return { verdict: 'inconclusive', text: `0.1% of the syncs take over ${formatMs(stallMs)}, and delay heartbeats` };
-  }
-  return { verdict: 'pass', text };
+  const hasHiccups = p999Ms >= HEARTBEAT_MS && model.volume?.probedFor === undefined;
+  if (hasHiccups) return { id: 'hiccups', verdict: 'inconclusive', measured: p999Ms };
+  return { id: 'p99', verdict: 'pass', ...p99 };
 }
 
 /** A fitted distribution has no maximum, so its longest outlier counts. */
@@ -40,14 +39,17 @@ export function longestModelledMs(model: DiskModel): number {
   );
 }
 
-export function judgeRunOnModel(run: Run, model: DiskModel): { verdict: Verdict; note: string | undefined } {
+/** The median fsync took at least `measured`, and that of the model takes `needed`. */
+export type SlowerDisk = Ruling<'slower-disk', { model: string; measured: number; needed: number }>;
+
+export function judgeRunOnModel(run: Run, model: DiskModel): { verdict: Verdict; doubt: SlowerDisk | undefined } {
   // A neighbour makes the model itself slower than its latencies.
-  const note = run.target.neighbour === undefined ? slowerThanModel(run, model) : undefined;
-  return { verdict: note !== undefined && run.verdict === 'fail' ? 'inconclusive' : run.verdict, note };
+  const doubt = run.target.neighbour === undefined ? slowerThanModel(run, model) : undefined;
+  return { verdict: doubt !== undefined && run.verdict === 'fail' ? 'inconclusive' : run.verdict, doubt };
 }
 
 /** A model can only slow a disk down. With a slower disk below it, the run shows that disk. */
-function slowerThanModel({ server: { walFsyncMs } }: Run, model: DiskModel): string | undefined {
+function slowerThanModel({ server: { walFsyncMs } }: Run, model: DiskModel): SlowerDisk | undefined {
   const writes = model.limits.find(({ unit }) => unit === 'writes');
   // At its IOPS limit, the modelled disk is this slow itself.
   const limitedMs = writes === undefined ? 0 : (1000 * model.writesPerSync) / writes.baselinePerS;
@@ -56,5 +58,5 @@ function slowerThanModel({ server: { walFsyncMs } }: Run, model: DiskModel): str
   // The median is interpolated, so only the lower bound of its bucket is certain.
   const atLeastMs = walFsyncMs.buckets?.findLast(({ count }) => count < walFsyncMs.count / 2)?.leMs ?? 0;
   if (atLeastMs < 2 * modelMs) return undefined;
-  return `The disk of this machine is slower than ${model.name}: the median fsync took at least ${formatMs(atLeastMs)} instead of ${formatMs(modelMs)}. Choose a faster disk with --data-root.`;
+  return { id: 'slower-disk', model: model.name, measured: atLeastMs, needed: modelMs };
 }

@@ -2,14 +2,13 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { fullVolumeText } from '../results/run/index.ts';
 import type { Facts, Finding, MeasuredRun, Phase, Recommendation, Run, RunCause } from '../results/run/index.ts';
-import { capacity } from './capacity.ts';
+import { runRecommendations } from '../report/wording/settings.ts';
 import { causeOfRun, isMiss } from './diagnosis/run/cause.ts';
 import type { Case } from './evidence.ts';
 import { findings } from './findings/index.ts';
 import { bottleneckOf } from './findings/load.ts';
 import { headline, judge, type Judgement } from './run-reasons.ts';
-import { RAISED_ONLY } from './settings-text.ts';
-import { timeouts } from './timeouts.ts';
+import { RAISED_ONLY } from './settings.ts';
 
 export function judgeRun(measured: MeasuredRun): Run {
   const { verdict, reasons } = judge(measured);
@@ -57,7 +56,7 @@ export function advise(run: MeasuredRun, facts: Facts = {}): Advice {
   const context: Case = { run, facts: { ...run.facts, ...facts } };
   const isFull = fullVolumeText(run) !== undefined;
   const cause = causeOfRun(context, judge(run).reasons);
-  const recommendations = isFull ? [] : [...timeouts(context), ...capacity(context)];
+  const recommendations = isFull ? [] : runRecommendations(context);
   return { ...definedOf({ cause }), findings: findings({ ...context, cause }), recommendations };
 }
 

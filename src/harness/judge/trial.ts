@@ -1,5 +1,6 @@
 /** Whether a target held one rate in the search for its highest. */
-import { countOf, formatMs, formatShare, type OperationStats } from '../results/run/index.ts';
+import type { OperationStats } from '../results/run/index.ts';
+import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 export interface Slo {
@@ -16,15 +17,19 @@ export interface Trial {
   readonly saturated: boolean;
 }
 
+export type Miss =
+  | Ruling<'unanswered' | 'generator'>
+  | Ruling<'errors' | 'unsent', { measured: number }>
+  | Ruling<'slow', { quantile: Slo['quantile']; needed: number }>;
+
 /** Why a trial does not count as held; undefined if it does. */
-export function missOf({ total, saturated }: Trial, { quantile, limitMs }: Slo): string | undefined {
+export function whyMissed({ total, saturated }: Trial, { quantile, limitMs }: Slo): Miss | undefined {
   const latencyMs = total.responseMs[quantile];
   const sentShare = (total.scheduled - total.skipped) / total.scheduled;
-  if (total.errors > 0) return `${countOf(total.errors, 'request')} failed`;
-  if (latencyMs === null) return 'no request was answered';
+  if (total.errors > 0) return { id: 'errors', measured: total.errors };
+  if (latencyMs === null) return { id: 'unanswered' };
   // Response times include the delays of the load generator, so an objective that is met stays met.
   if (latencyMs < limitMs && sentShare >= DEFAULT_THRESHOLDS.leastCompletedShare.value) return undefined;
-  if (saturated) return 'the load generator was at its limit';
-  if (latencyMs < limitMs) return `only ${formatShare(sentShare)} of the requests were sent`;
-  return `${quantile} must be below ${formatMs(limitMs)}`;
+  if (saturated) return { id: 'generator' };
+  return latencyMs < limitMs ? { id: 'unsent', measured: sentShare } : { id: 'slow', quantile, needed: limitMs };
 }

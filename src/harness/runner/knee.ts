@@ -8,7 +8,8 @@ import { seededRandom } from '../../common/base/random.ts';
 import { AlarmType } from '../../common/api/index.ts';
 import { type ControlClient, withControl } from '../cluster/control/index.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
-import { missOf, type Slo, type Trial } from '../judge/trial.ts';
+import { type Slo, type Trial, whyMissed } from '../judge/trial.ts';
+import { missText } from '../report/wording/load.ts';
 import { formatMs, formatRate, formatSeconds, wrongAnswers, type Knee } from '../results/run/index.ts';
 import { fitScalabilityLaw } from '../results/stats/index.ts';
 import { fitProfile, measuredMs, type Profile } from '../workload/index.ts';
@@ -69,7 +70,7 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
     const tried = await trial(scale);
     const { ratePerS, total } = tried;
     const { p50, p99 } = total.responseMs;
-    const miss = missOf(tried, slo);
+    const miss = whyMissed(tried, slo);
     const held = miss === undefined;
     const last = {
       ratePerS,
@@ -77,7 +78,7 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
       p50Ms: p50 ?? 0,
       p99Ms: p99 ?? 0,
       held,
-      ...(!held && { miss }),
+      ...(!held && { miss: missText(miss) }),
     };
     points.push({ ...last, scale });
     if (held) low = scale;

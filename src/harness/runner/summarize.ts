@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 import { definedOf } from '../../common/base/defined.ts';
 import type { Target } from '../cluster/index.ts';
 import { saturation } from '../judge/index.ts';
+import { saturationEvidence } from '../report/wording/load.ts';
 import { combineLatencies } from '../results/histogram.ts';
 import {
   type Audit,
@@ -137,7 +138,7 @@ function generatorStats(measured: Measured, elapsedS: number, total: Run['total'
   const lag = latencyOfCounts(loads.flatMap((load) => load.scheduleLag.slice(profile.warmup > 0 ? 1 : 0)));
   const loopDelay = latencyOfCounts(loads.map((load) => load.loopDelay));
   const cpuShare = shareOfTime(Math.max(...loads.map((load) => load.cpuUs)) / 1e6, elapsedS);
-  const because = saturation(lag, loopDelay, cpuShare, total.responseMs);
+  const because = saturation(lag, loopDelay, cpuShare, total.responseMs).map(saturationEvidence);
   const requests = sum(loads, (load) => load.requests);
   const cpuUs = sum(loads, (load) => load.cpuUs);
   return {

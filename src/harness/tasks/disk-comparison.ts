@@ -14,6 +14,7 @@ import { loadOf, type RunArguments } from './run.ts';
 import { withSnapshot } from './started-members.ts';
 import { peerFacts, targetSpec } from './target-options.ts';
 import { judgeRunOnModel } from '../judge/index.ts';
+import { slowerDiskText } from '../report/wording/disk-models.ts';
 
 export async function compareDisks(
   models: readonly string[],
@@ -59,6 +60,6 @@ function planFor(results: readonly DiskResult[]): Plan | undefined {
 }
 
 export function diskResult(model: string, run: Run): DiskResult {
-  const disk = candidateOf(model);
-  return { model, run, ...judgeRunOnModel(run, disk) };
+  const { verdict, doubt } = judgeRunOnModel(run, candidateOf(model));
+  return { model, run, verdict, note: doubt && slowerDiskText(doubt) };
 }

@@ -42,7 +42,7 @@ import { describedLoad } from './probed-load.ts';
 import { PEER_OPTIONS } from './target-options.ts';
 import { OF_LOAD, withDefaults, without } from './your-cluster.ts';
 import { judgeFioJobs } from '../judge/disk/fio.ts';
-import { withPeers } from '../judge/index.ts';
+import { withPeers } from '../report/wording/settings.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
 const BUDGET_NAMES = Object.values(WAL_BUDGETS)

@@ -1,7 +1,8 @@
 /** Heartbeat interval and election timeout on both sides of each limit, and what becomes of stored advice. */
 import { describe, expect, it } from 'vitest';
 import { judgementOf, judgeRun } from '../../../src/harness/judge/run.ts';
-import { peerTimeouts, plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
+import { plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
+import { peerTimeouts } from '../../../src/harness/report/wording/settings.ts';
 import type { Probe, Recommendation, Settings } from '../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { setting, text } from './advised.ts';

@@ -8,14 +8,8 @@ import { findCause } from '../../../src/harness/judge/diagnosis/cause.ts';
 import { verdictOf } from '../../../src/harness/judge/diagnosis/document.ts';
 import { checksOf } from '../../../src/harness/judge/diagnosis/checks.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
-import {
-  adviceForAll,
-  decisionOf,
-  judgementOf,
-  judgeRun,
-  reAdvise,
-  withPeers,
-} from '../../../src/harness/judge/index.ts';
+import { adviceForAll, decisionOf, judgementOf, judgeRun, reAdvise } from '../../../src/harness/judge/index.ts';
+import { withPeers } from '../../../src/harness/report/wording/settings.ts';
 import { readLiveEtcd } from '../../../src/harness/probe/live-etcd.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';

@@ -9,7 +9,9 @@ import { makePlan, observedCluster, planSettingsText, presentDatabase } from '..
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { fleetDocument } from '../../../src/harness/fleet/document.ts';
 import { findCause } from '../../../src/harness/judge/diagnosis/cause.ts';
-import { adviceForAll, pasteText, probeTimeouts, SETTING_FORMATS } from '../../../src/harness/judge/index.ts';
+import { adviceForAll } from '../../../src/harness/judge/index.ts';
+import { probeTimeouts } from '../../../src/harness/report/wording/settings.ts';
+import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/wording/settings-text.ts';
 import { advise } from '../../../src/harness/judge/run.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { type Run, serializeRun } from '../../../src/harness/results/run/index.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { farthestPeer, probeTimeouts } from '../../../src/harness/judge/index.ts';
+import { farthestPeer } from '../../../src/harness/judge/index.ts';
+import { probeTimeouts } from '../../../src/harness/report/wording/settings.ts';
 import { emptyLatency } from '../../../src/harness/results/run/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { buildProbe } from '../../support/run-builder.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { advise } from '../../../src/harness/judge/run.ts';
-import { pasteText, SETTING_FORMATS } from '../../../src/harness/judge/settings-text.ts';
+import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/wording/settings-text.ts';
 import { GIB, remote, rtt, withSettings } from './advised.ts';
 import { defaultsOf, merged } from './merged-settings.ts';
 

@@ -1,7 +1,7 @@
 /** Known situations of production clusters, and what experienced operators do in each. */
 import { describe, expect, it } from 'vitest';
 import { advise } from '../../../src/harness/judge/run.ts';
-import { pasteText } from '../../../src/harness/judge/settings-text.ts';
+import { pasteText } from '../../../src/harness/report/wording/settings-text.ts';
 import type { MemberSample, Run } from '../../../src/harness/results/run/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { buildRun } from '../../support/run-builder.ts';

@@ -1,7 +1,8 @@
 /** `etcdmark advise`: gives advice on a stored run again, with facts that were unknown when it was measured. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { adviceForAll, commonFindings, reAdvise, pasteText, SETTING_FORMATS } from '../../judge/index.ts';
+import { adviceForAll, commonFindings, reAdvise } from '../../judge/index.ts';
+import { pasteText, SETTING_FORMATS } from '../../report/wording/settings-text.ts';
 import { WATCH_S } from '../../runner/try-timeouts.ts';
 import { assessmentOf, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';

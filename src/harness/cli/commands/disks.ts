@@ -2,6 +2,7 @@
 import { DISK_MODELS, findDiskModel, modelQuantileMs, type DiskModel } from '../../../common/disk-models/index.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { IDLE_CLUSTER, judgeFit } from '../../judge/plan/index.ts';
+import { fitText } from '../../report/wording/disk-models.ts';
 import type { KnownDisk } from '../../results/documents.ts';
 import { listOption, text } from '../../tasks/options.ts';
 import { defineCommand } from '../command.ts';
@@ -38,7 +39,7 @@ function diskOf(model: DiskModel): KnownDisk {
     writesPerS: writes?.baselinePerS ?? null,
     burstWritesPerS: writes === undefined || writes.credits === 0 ? null : writes.burstPerS,
     verdict: judged.verdict,
-    text: judged.text,
+    text: fitText(judged.ruling),
     asOf,
     confidence,
     ...(note === undefined ? {} : { note }),

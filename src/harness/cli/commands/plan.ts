@@ -1,7 +1,7 @@
 /** `etcdmark plan`: what an etcd needs for a cluster of a given size, and which disks carry it. */
 import { EXIT } from '../../../common/platform/process.ts';
 import { planSettingsText } from '../../capacity/index.ts';
-import { SETTING_FORMATS } from '../../judge/index.ts';
+import { SETTING_FORMATS } from '../../report/wording/settings-text.ts';
 import { render } from '../../report/index.ts';
 import { oneOf, option } from '../../tasks/options.ts';
 import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';

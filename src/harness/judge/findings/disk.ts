@@ -1,6 +1,7 @@
 /** What a run shows about the disk. */
 import { formatMs, formatSeconds, worstFirst } from '../../results/run/index.ts';
 import { changePoints, median } from '../../results/stats/index.ts';
+import { wordedEvidence } from '../../report/wording/settings.ts';
 import { type Case, diskFigure } from '../evidence.ts';
 import { evidenceOf, memberChecks } from '../disk/members.ts';
 import { checksOf, nextStepOf } from '../disk/stored.ts';
@@ -96,7 +97,7 @@ function worstCheck(context: Explained): Found | undefined {
   // If a member was held up, its syncs say nothing about its disk.
   if (check === undefined || check.id === 'safety' || (check !== probed && cause?.cause === 'cpu')) return undefined;
   const { id, verdict, text, next = '' } = check;
-  const because = [disk && (id === 'wal-fsync' || verdict === 'pass') ? disk.evidence : { text }];
+  const because = [disk && (id === 'wal-fsync' || verdict === 'pass') ? wordedEvidence(disk.evidence) : { text }];
   if (verdict === 'pass') {
     const isDoubted = unsafeVolume(run) ?? slowerDisk(context) ?? run.server.unseenMembers?.[0];
     return isDoubted ? undefined : { text: 'Its synced writes stay within etcd’s budget.', because };

@@ -2,10 +2,11 @@
 import { definedOf } from '../../../common/base/defined.ts';
 import { modelQuantileMs, type DiskModel, type Speed } from '../../../common/disk-models/index.ts';
 import { INSTANT_BYTES_PER_S } from '../../../common/disk-models/model.ts';
-import { formatCheck, type Resources, type Verdict, worstFirst } from '../../results/run/index.ts';
-import { judgeModel } from '../disk-models.ts';
+import { type Resources, type Verdict, worstFirst } from '../../results/run/index.ts';
+import { judgeModel, type ModelRuling } from '../disk-models.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import type { Doubt } from '../disk/shapes.ts';
+import type { Ruling } from '../ruling.ts';
 import { feltOn } from './felt.ts';
 import { type DiskLoad, grownLoad, writesOf } from './load.ts';
 import { diskNeed, firstWhere, keepsUp, MARGIN, MOST_SAVED_S } from './need.ts';
@@ -39,9 +40,13 @@ interface Lack {
   readonly needs: number;
 }
 
+export type FitRuling =
+  | ModelRuling
+  | Ruling<'below-minimum' | 'undecided', { verdict: Verdict; check: ReturnType<typeof judgeDisk>[number] }>
+  | Ruling<'below-recommended', { verdict: Verdict; measured: number; needed: number }>;
+
 export interface DiskJudgement {
   readonly verdict: Verdict;
-  readonly text: string;
   /** With burst credits used up. */
   readonly syncP99Ms: number;
   /** Whether its size and limits are enough to recommend it, whatever its latency. */
@@ -81,26 +86,25 @@ export function judgeFit(
   load: DiskLoad,
   sizeBytes = Infinity,
   speed = speedUnder(model, load),
-): DiskJudgement {
+): DiskJudgement & { readonly ruling: FitRuling } {
   const isProbed = model.confidence === 'measured';
   const has = resourcesOf(model, speed, sizeBytes);
   const checks = judgeDisk([{ has, minimum: leastOf(model, load), doubts: isProbed ? doubtsOf(model) : [] }]);
   const lacks = lacksOf(model, load, sizeBytes, speed);
-  const doubts = lacks.map(({ resource, has: value, needs }) => {
-    const [from, to] = [value, needs].map((one) => formatCheck(one, UNITS[resource]));
-    return { verdict: 'inconclusive', text: `it has ${from}, and ${to} are recommended` } as const;
-  });
-  const faults = checks.flatMap(({ verdict, text, measured = 0, unit }) => {
-    if (verdict === 'pass') return [];
-    return { verdict, text: verdict === 'fail' ? `its ${formatCheck(measured, unit)} are below the minimum` : text };
-  });
-  const others = [...faults, ...doubts];
+  const others: FitRuling[] = [];
+  for (const check of checks) {
+    const { verdict } = check;
+    if (verdict !== 'pass') others.push({ id: verdict === 'fail' ? 'below-minimum' : 'undecided', verdict, check });
+  }
+  for (const { resource, has: measured, needs: needed } of lacks) {
+    others.push({ id: 'below-recommended', verdict: 'inconclusive', measured, needed, unit: UNITS[resource] });
+  }
   // What the probe said comes first.
   const all = isProbed && model.objection ? [judgeModel(model), ...others] : [...others, judgeModel(model)];
-  const { verdict, text } = worstFirst(all)[0]!;
+  const ruling = worstFirst(all)[0]!;
   return {
-    verdict,
-    text,
+    verdict: ruling.verdict,
+    ruling,
     syncP99Ms: Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / speedOf(model).iops),
     meetsOrder: isProbed ? checks.every((check) => check.verdict !== 'fail') : lacks.length === 0,
   };

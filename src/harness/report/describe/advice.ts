@@ -1,5 +1,6 @@
 /** Findings and recommended settings: the report of `advise`, and a part of others. */
-import { isActionable, isTimeout, pasteText } from '../../judge/index.ts';
+import { isActionable } from '../../judge/index.ts';
+import { isTimeout, pasteText } from '../wording/settings-text.ts';
 import {
   countOf,
   type Finding,

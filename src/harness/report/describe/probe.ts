@@ -1,5 +1,5 @@
 /** One disk probe, and the history of its disk. */
-import { probeTimeouts } from '../../judge/index.ts';
+import { probeTimeouts } from '../wording/settings.ts';
 import { findRecipe, fioText, historyKey, recipeView, volumeHistory } from '../../probe/index.ts';
 import { formatCount, formatInstant, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { answer, type Blocks, chart, detail, inShort, line, list, note, paragraph, section, table } from '../blocks.ts';

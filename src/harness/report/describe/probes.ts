@@ -1,6 +1,7 @@
 /** Several disks, the best first. Of several probes of one disk, the newest is shown and the others are its history. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { longestProbedMs, nextStepOf, probeTimeouts } from '../../judge/index.ts';
+import { longestProbedMs, nextStepOf } from '../../judge/index.ts';
+import { probeTimeouts } from '../wording/settings.ts';
 import { historyKey, judgedLatency } from '../../probe/index.ts';
 import { formatBytes, formatCount, formatMs, type Probe, worstVerdict } from '../../results/run/index.ts';
 import {

@@ -5,7 +5,8 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { decisionOf, judgeRun, overloadsSharedDisk, pasteText } from '../../../../src/harness/judge/index.ts';
+import { decisionOf, judgeRun, overloadsSharedDisk } from '../../../../src/harness/judge/index.ts';
+import { pasteText } from '../../../../src/harness/report/wording/settings-text.ts';
 import { memberChecks } from '../../../../src/harness/judge/disk/members.ts';
 import { runHeadline } from '../../../../src/harness/report/describe/run-answer.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';

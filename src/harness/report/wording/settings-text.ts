@@ -1,6 +1,7 @@
 /** Settings of etcd in the formats in which people set them. */
-import type { Recommendation } from '../results/run/index.ts';
-import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+import type { Recommendation } from '../../results/run/index.ts';
+import { RAISED_ONLY } from '../../judge/settings.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 
 export const SETTING_FORMATS = [
   'flags',
@@ -14,13 +15,6 @@ export const SETTING_FORMATS = [
   'kubespray',
 ] as const;
 export type SettingFormat = (typeof SETTING_FORMATS)[number];
-
-/** etcd's defaults of the settings that must never be lowered. */
-export const RAISED_ONLY: Readonly<Record<string, number>> = {
-  'heartbeat-interval': DEFAULT_THRESHOLDS.heartbeatDefault.value,
-  'election-timeout': DEFAULT_THRESHOLDS.electionDefault.value,
-  'quota-backend-bytes': DEFAULT_THRESHOLDS.quotaDefault.value,
-};
 
 const [HEARTBEAT, ELECTION] = ['heartbeat-interval', 'election-timeout'];
 
