@@ -1,7 +1,15 @@
 /** Measures pairs until a gate is decided or its time is up. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import { decide, dueLook, failedMetrics, gateVerdict, LOOKS, openMetrics, type Decision } from '../judge/gate/decide.ts';
+import {
+  decide,
+  dueLook,
+  failedMetrics,
+  gateVerdict,
+  LOOKS,
+  openMetrics,
+  type Decision,
+} from '../judge/gate/decide.ts';
 import { SIDES, type GateDocument, type MetricResult, type Pair, type Side } from '../results/gate.ts';
 import { isToBlame, judgeFaults } from '../judge/gate/faults.ts';
 import { METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
@@ -25,7 +33,8 @@ export interface GateOptions extends ExplainOptions {
   readonly onProgress: (progress: GateProgress) => void;
 }
 
-export interface GateMeasurement extends WordedDecision, Pick<GateDocument, 'durationS' | 'pairs' | 'partial' | 'notes'> {
+export interface GateMeasurement
+  extends WordedDecision, Pick<GateDocument, 'durationS' | 'pairs' | 'partial' | 'notes'> {
   /** As the members report them. */
   readonly versions: Readonly<Partial<Record<Side, string>>>;
   readonly snapshots: PairMeter['snapshots'];

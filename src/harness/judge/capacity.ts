@@ -79,7 +79,14 @@ function retention({ run }: Case): CapacityAdvice {
   const { autoCompactionMode, autoCompactionRetention: current = null } = run.target.settings ?? {};
   const isByRevision = autoCompactionMode === 'revision' && current !== '0';
   const because: CapacityGround[] = [{ id: 'apiserver-compacts' }, { id: 'without-kubernetes' }];
-  return { id: 'auto-compaction-retention', answer: 'keep', current, recommended: current ?? '0', because, isByRevision };
+  return {
+    id: 'auto-compaction-retention',
+    answer: 'keep',
+    current,
+    recommended: current ?? '0',
+    because,
+    isByRevision,
+  };
 }
 
 /** From 3.6 on, etcd trims its log in memory every 100 entries, whatever snapshot-count says. Source: etcdserver/server.go. */

@@ -2,13 +2,7 @@
 import type { z } from 'zod';
 import { PlanSchema } from '../capacity/document.ts';
 import { CauseChangeSchema, DiagnosisSchema } from '../results/diagnosis/schema.ts';
-import {
-  ComparisonSchema,
-  GateSchema,
-  HistorySchema,
-  SelfTestSchema,
-  type GateDocument,
-} from '../results/gate.ts';
+import { ComparisonSchema, GateSchema, HistorySchema, SelfTestSchema, type GateDocument } from '../results/gate.ts';
 import * as documents from '../results/documents.ts';
 import { documentOf, listOf, text, texts, verdict } from '../results/run/fields.ts';
 import { ProbeSchema } from '../results/run/probe.ts';

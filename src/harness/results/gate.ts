@@ -1,18 +1,7 @@
 /** The results of `gate` and `compare`, and their history, as they are stored. */
 import { z } from 'zod';
 import { StatedClusterSchema } from './run/cluster.ts';
-import {
-  documentOf,
-  fields,
-  flag,
-  listOf,
-  MEASUREMENT,
-  number,
-  object,
-  text,
-  texts,
-  verdict,
-} from './run/fields.ts';
+import { documentOf, fields, flag, listOf, MEASUREMENT, number, object, text, texts, verdict } from './run/fields.ts';
 import { SnapshotSchema } from './run/run.ts';
 
 export const SIDES = ['baseline', 'candidate'] as const;

@@ -11,6 +11,7 @@ import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
 import { limitText } from '../../../src/harness/report/describe/gate-summary.ts';
+import { wordedDecision } from '../../../src/harness/report/wording/gate.ts';
 import { storeProfiles } from '../../../src/harness/store/profiles.ts';
 import { runCli } from '../../support/cli.ts';
 
@@ -22,11 +23,12 @@ const PAIRS = Array.from({ length: 20 }, (_, i) => {
   const noise = 1 + (i % 5) / 100;
   return { baseline: side(1, 900, 2, 2), candidate: side(1.3 * noise, 300 * noise, 9 * noise, 9 * noise) };
 });
-const FAILED = decide(PAIRS, RULES, 3);
+const FAILED = wordedDecision(decide(PAIRS, RULES, 3));
 
 it('passes with the entries that it printed, until their day', () => {
   const file = acceptedFile({ ...FAILED, startedAt: STARTED_AT, candidate: { target: './etcd --x="a: b" #1' } })!;
-  const on = (day: string) => decide(PAIRS, acceptRegressions(RULES, parse(file), 'a.yaml', day).rules, 3);
+  const on = (day: string) =>
+    wordedDecision(decide(PAIRS, acceptRegressions(RULES, parse(file), 'a.yaml', day).rules, 3));
   expect([FAILED.verdict, on('2027-03-31').verdict, on('2027-04-01').verdict]).toEqual(['fail', 'pass', 'fail']);
   expect(limitText(on('2026-12-01').results[0]!)).toBe('worse above +40% (accepted until 2027-03-31)');
 });

@@ -1,11 +1,9 @@
 /** Heartbeat interval and election timeout on both sides of each limit, and what becomes of stored advice. */
 import { describe, expect, it } from 'vitest';
 import { judgementOf, judgeRun } from '../../../src/harness/judge/run.ts';
-import { plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
-import { peerTimeouts } from '../../../src/harness/report/wording/settings.ts';
+import { plannedTimeouts, timeouts, timeoutsForPeers } from '../../../src/harness/judge/timeouts.ts';
 import type { Probe, Recommendation, Settings } from '../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../support/run-builder.ts';
-import { setting, text } from './advised.ts';
 import { type Changes, exactly, loaded } from './loaded.ts';
 
 it.each<[number, number, Settings, number, number]>([
@@ -28,18 +26,18 @@ it('takes the timeouts of several probes from the slowest', () => {
   const probe = buildProbe({ samples: 100 });
   const probes = [2, 1900, 3].map((ms) => ({ ...probe, path: `/${ms}`, walFsyncMs: exactly(ms) }));
   const peers = [{ address: '10.0.0.2:2380', requestMs: exactly(1) }] as NonNullable<Probe['peers']>;
-  const [, election] = peerTimeouts(probes, peers);
+  const [, election] = timeoutsForPeers(probes, peers);
   expect(election?.recommended).toBe(4000);
-  expect(text(election!)).toMatch(/fdatasync p99 .* on \/1900/);
+  expect(election?.because.find(({ id }) => id === 'probed-p99')).toMatchObject({ path: '/1900' });
 });
 
 it.each<[NonNullable<Changes['target']>, string]>([
-  [{ members: 1 }, 'one member'],
-  [{ members: 3, colocated: false }, 'on this machine'],
-  [{ members: 3, kind: 'endpoints', colocated: true }, 'on this machine'],
-  [{ members: 3, kind: 'endpoints', colocated: false }, 'not measured'],
+  [{ members: 1 }, 'one-member'],
+  [{ members: 3, colocated: false }, 'one-machine'],
+  [{ members: 3, kind: 'endpoints', colocated: true }, 'one-machine'],
+  [{ members: 3, kind: 'endpoints', colocated: false }, 'no-rtt'],
 ])('says why the round trip of %j is unknown', (target, why) => {
-  expect(text(setting(loaded({ target }), 'heartbeat-interval'))).toContain(why);
+  expect(timeouts({ run: loaded({ target }), facts: {} })[0]!.because[0]).toEqual({ id: why });
 });
 
 describe('a stored run', () => {

@@ -1,8 +1,9 @@
 /** Quota, snapshot count and the highest rate, on both sides of each limit. */
 import { expect, it } from 'vitest';
+import { capacity } from '../../../src/harness/judge/capacity.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota, quotaFor } from '../../../src/harness/judge/index.ts';
-import { missOf } from '../../../src/harness/judge/trial.ts';
-import { bundled, GIB, remote, setting, text } from './advised.ts';
+import { whyMissed } from '../../../src/harness/judge/trial.ts';
+import { bundled, GIB, remote, setting } from './advised.ts';
 import { server, total } from './gate/runs.ts';
 
 it.each([
@@ -30,9 +31,8 @@ it.each([
   [6.39, false],
   [6.4, true],
 ])('warns of the maximum quota at %d GiB: %s', (size, isWarned) => {
-  expect(text(setting(remote, 'quota-backend-bytes', { expectedDbBytes: size * GIB })).includes('maximum')).toBe(
-    isWarned,
-  );
+  const [quota] = capacity({ run: remote, facts: { expectedDbBytes: size * GIB } });
+  expect(quota!.because.some(({ id }) => id === 'over-maximum')).toBe(isWarned);
 });
 
 it.each([
@@ -47,31 +47,33 @@ it.each([
 });
 
 it.each([
-  ['3.5.35', 10_000, 100, 'keep', 'already short'],
-  ['3.5.35', 10_000, 1001, 'keep', 'already short'],
-  ['3.6.16', 10_000, 100, 'keep', 'already short'],
-  ['3.5.35', 10_001, 1000, 'change', 'reached in 10 s'],
-  ['3.5.35', 10_001, 0, 'change', /^etcd keeps/],
-  ['3.5.35', 10_001, 1001, 'keep', 'more often'],
-  ['3.6.16', 10_001, 100, 'keep', 'saves no memory'],
-  ['3.6.16', undefined, 100, 'cannot tell', 'does not report'],
+  ['3.5.35', 10_000, 100, 'keep', ['write-rate', 'short-log']],
+  ['3.5.35', 10_000, 1001, 'keep', ['write-rate', 'short-log']],
+  ['3.6.16', 10_000, 100, 'keep', ['write-rate', 'short-log']],
+  ['3.5.35', 10_001, 1000, 'change', ['long-log', 'write-rate']],
+  ['3.5.35', 10_001, 0, 'change', ['long-log']],
+  ['3.5.35', 10_001, 1001, 'keep', ['write-rate', 'frequent-snapshots']],
+  ['3.6.16', 10_001, 100, 'keep', ['trims-log']],
+  ['3.6.16', undefined, 100, 'cannot tell', ['no-count']],
 ])('etcd %s with a snapshot count of %s at %i writes/s: %s', (version, snapshotCount, ratePerS, answer, why) => {
   const run = total({ ratePerS })({ ...remote, target: { ...remote.target, version, settings: { snapshotCount } } });
-  expect(setting(run, 'snapshot-count').answer).toBe(answer);
-  expect(text(setting(run, 'snapshot-count'))).toMatch(why);
+  const advice = capacity({ run, facts: {} }).find(({ id }) => id === 'snapshot-count')!;
+  expect([advice.answer, advice.because.map(({ id }) => id)]).toEqual([answer, why]);
 });
 
 it.each([
   [49, 10, 0, true, undefined],
-  [50, 0, 0, false, 'p99 must be below 50 ms'],
-  [49, 11, 0, false, 'only 89% of the requests were sent'],
-  [50, 0, 0, true, 'the load generator was at its limit'],
-  [1, 0, 1, true, '1 request failed'],
-  [null, 0, 0, false, 'no request was answered'],
+  [50, 0, 0, false, { id: 'slow', quantile: 'p99', needed: 50 }],
+  [49, 11, 0, false, { id: 'unsent', measured: 0.89 }],
+  [50, 0, 0, true, { id: 'generator' }],
+  [1, 0, 1, true, { id: 'errors', measured: 1 }],
+  [null, 0, 0, false, { id: 'unanswered' }],
 ])(
-  'a trial with a p99 of %s ms, %i of 100 skipped, %i errors, saturated %s: %s',
+  'a trial with a p99 of %s ms, %i of 100 skipped, %i errors, saturated %s: %j',
   (p99, skipped, errors, saturated, miss) => {
     const stats = { ...remote.total, scheduled: 100, skipped, errors, responseMs: { ...remote.total.responseMs, p99 } };
-    expect(missOf({ ratePerS: 1, total: stats, saturated }, { text: '', quantile: 'p99', limitMs: 50 })).toBe(miss);
+    expect(whyMissed({ ratePerS: 1, total: stats, saturated }, { text: '', quantile: 'p99', limitMs: 50 })).toEqual(
+      miss,
+    );
   },
 );

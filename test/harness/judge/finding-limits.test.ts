@@ -120,6 +120,6 @@ it.each([
 ])(
   'a lag of %d ms, a delay of %d ms and %d of a CPU at a p99 of %d ms saturate a generator: %j',
   (lag, delay, cpu, p99, values) => {
-    expect(saturation(exactly(lag), exactly(delay), cpu, exactly(p99)).map(({ value }) => value)).toEqual(values);
+    expect(saturation(exactly(lag), exactly(delay), cpu, exactly(p99)).map(({ measured }) => measured)).toEqual(values);
   },
 );

@@ -7,6 +7,7 @@ import { modelFromProbe } from '../../../src/harness/probe/save-model.ts';
 import { modelledVolume, modelQuantileMs } from '../../../src/common/disk-models/index.ts';
 import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { judgeModel } from '../../../src/harness/judge/disk-models.ts';
+import { fitText } from '../../../src/harness/report/wording/disk-models.ts';
 import { judgeRun } from '../../../src/harness/judge/index.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
@@ -152,7 +153,7 @@ describe('the verdict of a probe in its model', () => {
   ])('reaches a plan: %s', (_, more, verdict, text) => {
     const judged = judgeModel(saved(more));
     expect(judged.verdict).toBe(verdict);
-    expect(judged.text).toMatch(text);
+    expect(fitText(judged)).toMatch(text);
   });
 
   it('keeps a run on the model from passing', () => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { Decision } from '../../../src/harness/judge/gate/decide.ts';
 import { decide, LOOKS } from '../../../src/harness/judge/gate/decide.ts';
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
 import { render, renderGateJUnit } from '../../../src/harness/report/index.ts';
+import { wordedDecision } from '../../../src/harness/report/wording/gate.ts';
 import { markdownOf } from '../../support/reports.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { buildRun } from '../../support/run-builder.ts';
@@ -16,7 +16,7 @@ function pairsOf(count: number, factor: number): Pair[] {
 }
 
 function documentOf(pairs: readonly Pair[], changes: Partial<GateDocument> = {}): GateDocument {
-  const decision: Decision = decide(pairs, defaultRules(), LOOKS.length - 1);
+  const decision = wordedDecision(decide(pairs, defaultRules(), LOOKS.length - 1));
   return {
     schemaVersion: 1,
     kind: 'gate',

@@ -17,7 +17,7 @@ describe('saturation', () => {
   });
 
   it('is reported if a generator process uses a whole CPU', () => {
-    expect(judgeGenerator(0, 100, 0.95)[0]?.text).toBe('a generator process used 95% of a CPU');
+    expect(judgeGenerator(0, 100, 0.95)).toEqual([{ id: 'cpu', measured: 95 }]);
   });
 
   it('names no more than a whole CPU, although the threads of the process add up', () => {

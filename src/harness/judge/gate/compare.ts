@@ -60,7 +60,10 @@ export function compareStored(runs: readonly Run[], isMachineChanged = false): C
   const verdict = worstVerdict(reasons.map((reason) => reason.verdict));
   if (unlike.length === 0 && pairs >= LEAST_PAIRS) reasons.push({ id: 'error-rates', verdict, pairs, ...errorRates });
   const hint: PairNote[] = isMachineChanged ? machines : [{ id: 'machine-hint' }];
-  const notes = [...(machines.length > 0 && withinSides.length === 0 ? hint : []), ...speedNotes(baselines, candidates)];
+  const notes = [
+    ...(machines.length > 0 && withinSides.length === 0 ? hint : []),
+    ...speedNotes(baselines, candidates),
+  ];
   return { verdict, baselines, candidates, reasons, notes };
 }
 

@@ -38,7 +38,8 @@ const SETUP: Conditions = {
   cluster: ({ cluster: { nodes, pods, parameters = {} } = {} }) => ({ nodes: nodes ?? 0, pods: pods ?? 0, parameters }),
   'use of TLS': (run) => Boolean(run.target.tls),
   'round trip of the links': (run) => run.target.links?.rttMs,
-  backup: ({ target: { snapshot: one } }) => one && { sizeBytes: one.sizeBytes, revision: one.revision, hash: one.hash },
+  backup: ({ target: { snapshot: one } }) =>
+    one && { sizeBytes: one.sizeBytes, revision: one.revision, hash: one.hash },
   'number of clients': (run) => run.profile.clients,
 };
 

@@ -60,7 +60,9 @@ export function decide(pairs: readonly Pair[], rules: readonly Rule[], look: num
   }
   const disk = diskSteadiness(pairs, rules);
   const blamesDisk = (rule: Rule): boolean =>
-    verdicts.get(rule) === 'inconclusive' && metricOf(rule.metric).followsDisk && (disk.moved ?? 0) > rule.smallestEffect;
+    verdicts.get(rule) === 'inconclusive' &&
+    metricOf(rule.metric).followsDisk &&
+    (disk.moved ?? 0) > rule.smallestEffect;
   // Holm's correction divides the rate by the number of metrics for the first one.
   const z = normalQuantile(POWER) - normalQuantile(errorRates.falseAlarms / Math.max(1, measured.length));
   const results = measured.map((rule): MetricRuling => {

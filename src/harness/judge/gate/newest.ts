@@ -29,7 +29,11 @@ const NIGHTLY = [CPU, P50, P99, RATE, MEMORY];
 const MOST_EARLIER = 30;
 
 /** `history` may contain `newest` and later runs. `isMachineChanged`: judge against the machine that was used before this one. */
-export function compareWithHistory(history: readonly Run[], newest: Run, isMachineChanged = false): ComparedRuns<NightReason, NightNote> {
+export function compareWithHistory(
+  history: readonly Run[],
+  newest: Run,
+  isMachineChanged = false,
+): ComparedRuns<NightReason, NightNote> {
   const before = history
     .filter(({ startedAt }) => startedAt < newest.startedAt)
     .sort((a, b) => a.startedAt.localeCompare(b.startedAt));
@@ -76,7 +80,8 @@ function overNights(figure: RunFigure, runs: readonly Run[], newest: Run): Night
   // An overloaded generator distorts what it measures itself, but not what the members report.
   const isDelayed = (run: Run): boolean => run.generator.saturated && !path.startsWith('server.');
   // If an open loop passed all the same, its figures are only somewhat too bad.
-  const isDistorted = (run: Run): boolean => isDelayed(run) && (run.verdict !== 'pass' || run.profile.loop === 'closed');
+  const isDistorted = (run: Run): boolean =>
+    isDelayed(run) && (run.verdict !== 'pass' || run.profile.loop === 'closed');
   const usable = (run: Run): number | undefined => (isDistorted(run) ? undefined : figureAt(run, path) || undefined);
   const corrected = figure === CPU ? cpuUsAtSpeedOf(newest, runs) : undefined;
   const level = presentLevel(corrected ?? runs.flatMap((run) => usable(run) ?? []), step);

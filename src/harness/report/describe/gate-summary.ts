@@ -99,7 +99,8 @@ function mediansDiffer({ baseline = 0, candidate = 0, ratio }: MetricResult): bo
 export function limitText({ metric, smallestEffect, acceptedUntil }: MetricResult, space = ' '): string | undefined {
   if (smallestEffect === undefined) return undefined;
   const { better, limitMs } = metricOf(metric);
-  const limit = better === 'lower' ? ['above', `+${formatShare(smallestEffect)}`] : ['below', changeText(1 / (1 + smallestEffect))];
+  const limit =
+    better === 'lower' ? ['above', `+${formatShare(smallestEffect)}`] : ['below', changeText(1 / (1 + smallestEffect))];
   const floor = ifKnown(limitMs, (ms) => `and ${formatMs(ms)}`);
   return joined([['worse', ...limit].join(space), floor, acceptedUntil && `(accepted until ${acceptedUntil})`], ' ');
 }

@@ -1,6 +1,13 @@
 /** The verdict on a backup in words. */
 import type { BackupRuling } from '../../judge/backup.ts';
-import { countOf, formatBytes, formatCount, formatSeconds, formatShare, type Verdict } from '../../results/run/index.ts';
+import {
+  countOf,
+  formatBytes,
+  formatCount,
+  formatSeconds,
+  formatShare,
+  type Verdict,
+} from '../../results/run/index.ts';
 import { worded, type Wording } from './wording.ts';
 
 const restores = ({ restoreS }: { restoreS: number }): string => `This backup restores in ${formatSeconds(restoreS)}`;

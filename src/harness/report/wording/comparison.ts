@@ -36,7 +36,11 @@ function comparison(compared: ComparedRuns<AnyReason, AnyNote>, baseline: string
     baseline,
     candidate: runText(candidates[0]!),
     figures: comparedFigures(baselines, candidates),
-    reasons: reasons.map((one) => ({ verdict: one.verdict, text: worded(WORDS, one, undefined), ...judgedChange(one) })),
+    reasons: reasons.map((one) => ({
+      verdict: one.verdict,
+      text: worded(WORDS, one, undefined),
+      ...judgedChange(one),
+    })),
     notes: notes.map((note) => worded(WORDS, note, undefined)),
   };
 }
@@ -72,7 +76,8 @@ const WORDS: Wording<AnyReason | AnyNote, string> = {
   },
   'wrong-answer': ({ audit }) => `The candidate gave a wrong answer: ${wrongAnswers(audit)[0]}`,
   'failed-requests'({ measured, usualBefore, mostBefore }) {
-    const before = mostBefore === 0 ? 'none' : `usually ${formatShare(usualBefore)}, at most ${formatShare(mostBefore)}`;
+    const before =
+      mostBefore === 0 ? 'none' : `usually ${formatShare(usualBefore)}, at most ${formatShare(mostBefore)}`;
     return `${formatShare(measured)} of the requests failed in a run of the candidate; of the baseline, ${before}.`;
   },
   'lost-measurement': ({ metric }) => `A run of the candidate lacks a measurement that the baseline has: ${metric}.`,

@@ -68,7 +68,10 @@ const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' 
   'snapshot-count': () => ({ unit: 'entries', source: snapshotCount.source }),
 };
 
-function timeout(advice: TimeoutAdvice, cost?: (ms: number) => string): Pick<Recommendation, 'unit' | 'source' | 'cases'> {
+function timeout(
+  advice: TimeoutAdvice,
+  cost?: (ms: number) => string,
+): Pick<Recommendation, 'unit' | 'source' | 'cases'> {
   const cases = advice.cases?.map(({ distance, recommended }) => ({
     when: DISTANCES[distance](formatMs(DEFAULT_THRESHOLDS[distance].value)),
     recommended,

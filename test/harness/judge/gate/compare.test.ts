@@ -2,10 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
 import { decide, LOOKS } from '../../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../../src/harness/judge/gate/metrics.ts';
+import { comparedFigures as changes } from '../../../../src/harness/judge/gate/run-figures.ts';
 import { comparedFigures } from '../../../../src/harness/probe/fio.ts';
-import { render } from '../../../../src/harness/report/index.ts';
-import { markdownOf, pageOf } from '../../../support/reports.ts';
-import { formatShare, type Run } from '../../../../src/harness/results/run/index.ts';
+import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { buildRun, CLEAN_AUDIT } from '../../../support/run-builder.ts';
 
 const base = buildRun({ durationS: 5 });
@@ -28,8 +27,9 @@ describe('compare', () => {
   it('shows what changed between two runs, but gives no verdict on noise', () => {
     const comparison = compare(base, slower(1.5, 1));
     expect(comparison.verdict).toBe('inconclusive');
-    expect(comparison.figures.find(({ path }) => path === 'total.responseMs.p99')?.ratio).toBeCloseTo(1.5, 1);
-    expect(comparison.reasons.map(({ text }) => text)).toEqual([expect.stringContaining('at least five pairs')]);
+    const figures = changes(comparison.baselines, comparison.candidates);
+    expect(figures.find(({ path }) => path === 'total.responseMs.p99')?.ratio).toBeCloseTo(1.5, 1);
+    expect(comparison.reasons).toMatchObject([{ id: 'one-pair' }]);
   });
 
   it('decides from several pairs', () => {
@@ -42,22 +42,27 @@ describe('compare', () => {
     [6, 3 / 64],
     [9, 0.01],
   ])('decides from %i pairs, and tells its error rate', (count, falseAlarms) => {
-    const { verdict, reasons, errorRates } = compare(...pairs(1.2, count));
+    const { verdict, reasons } = compare(...pairs(1.2, count));
     expect(verdict).toBe('fail');
-    expect(errorRates).toEqual({ falseAlarms, missed: 0.05 });
-    expect(reasons[1]?.text).toMatch(/p99: 1\.\d+ × the baseline .*, worse by more than 10%/);
-    expect(reasons.at(-1)?.text).toContain(`${count} pairs, the error rate is at most ${formatShare(falseAlarms)}`);
+    const p99 = { name: 'Response time p99', smallestEffect: 0.1 };
+    expect(reasons[1]).toMatchObject({
+      id: 'ratio',
+      verdict: 'fail',
+      metric: p99,
+      ratio: expect.closeTo(1.2, 1) as number,
+    });
+    expect(reasons.at(-1)).toMatchObject({ id: 'error-rates', pairs: count, falseAlarms, missed: 0.05 });
     expect(compare(...pairs(1, count)).verdict).toBe('pass');
   });
 
   it.each([0.5, 2])('is undecided with four pairs, at %d times the baseline', (factor) => {
     const { verdict, reasons } = compare(...pairs(factor, 4));
     expect(verdict).toBe('inconclusive');
-    expect(reasons[0]?.text).toMatch(/at least 5 pairs are needed/);
+    expect(reasons[0]).toMatchObject({ id: 'few-pairs', measured: 4, needed: 5 });
   });
 
   it('asks for more pairs at the smallest effect', () => {
-    expect(compare(...pairs(1.05, 12)).reasons[0]?.text).toMatch(/measure more pairs/);
+    expect(compare(...pairs(1.05, 12)).reasons[0]).toMatchObject({ id: 'ratio', verdict: 'inconclusive' });
   });
 
   it.each([
@@ -85,12 +90,12 @@ describe('compare', () => {
   });
 
   it.each([
-    [{ generator: { ...base.generator, saturated: true } }, '1 of 16 runs had the load generator as bottleneck.'],
-    [{ partial: true }, '1 of 16 runs were cut short.'],
-  ])('does not pass if a run is unusable', (changes, text) => {
-    const { verdict, reasons } = compare(...pairs(1).with(1, { ...base, ...changes }));
+    [{ generator: { ...base.generator, saturated: true } }, 'saturated-runs'],
+    [{ partial: true }, 'partial-runs'],
+  ])('does not pass if a run is unusable', (fields, id) => {
+    const { verdict, reasons } = compare(...pairs(1).with(1, { ...base, ...fields }));
     expect(verdict).toBe('inconclusive');
-    expect(reasons).toContainEqual({ verdict, text });
+    expect(reasons).toContainEqual({ id, verdict, count: 1, runs: 16 });
   });
 
   it('names what differs between the machines', () => {
@@ -98,9 +103,9 @@ describe('compare', () => {
     runs[1] = { ...runs[1]!, environment: { ...base.environment, cpu: 'Other CPU', kernel: 'Linux 9' } };
     const { verdict, reasons } = compare(...runs);
     expect(verdict).toBe('inconclusive');
-    expect(reasons.map(({ text }) => text)).toEqual([
-      `The runs differ in the processor: ${base.environment.cpu} and Other CPU.`,
-      `The runs differ in the kernel: ${base.environment.kernel} and Linux 9.`,
+    expect(reasons).toMatchObject([
+      { id: 'differs', condition: 'processor', values: [base.environment.cpu, 'Other CPU'] },
+      { id: 'differs', condition: 'kernel', values: [base.environment.kernel, 'Linux 9'] },
     ]);
   });
 
@@ -113,13 +118,5 @@ describe('compare', () => {
   it('needs pairs', () => {
     expect(() => compare(base)).toThrow('compare needs pairs');
     expect(() => compare(base, base, base)).toThrow('compare needs pairs');
-  });
-
-  it('escapes names from the runs in every form', async () => {
-    const hostile = buildRun({ durationS: 2, name: '<img src=x>|\u001b[2J' });
-    const comparison = compare(hostile, hostile);
-    expect(await pageOf(comparison)).not.toContain('<img src=x>');
-    expect(await markdownOf(comparison)).not.toContain('<img');
-    expect(await render(comparison, 'text', { color: false, width: 80 })).not.toContain('\u001b');
   });
 });

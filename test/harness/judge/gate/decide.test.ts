@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom, type Random } from '../../../../src/common/base/random.ts';
-import { decide, dueLook, LOOKS, openMetrics, selfTestVerdict } from '../../../../src/harness/judge/gate/decide.ts';
+import {
+  decide,
+  dueLook,
+  LOOKS,
+  type MetricRuling,
+  openMetrics,
+  selfTestVerdict,
+} from '../../../../src/harness/judge/gate/decide.ts';
 import type { MetricResult, Pair } from '../../../../src/harness/results/gate.ts';
 import { defaultRules, type Rule } from '../../../../src/harness/judge/gate/metrics.ts';
 import { nextSteps } from '../../../../src/harness/judge/gate/next-step.ts';
@@ -36,7 +43,7 @@ function pairsOf(count: number, { figures = {}, disk = 0 }: Change = {}, seed = 
   }));
 }
 
-function resultOf(results: readonly MetricResult[], metric: string): MetricResult {
+function resultOf(results: readonly MetricRuling[], metric: string): MetricRuling {
   return results.find((result) => result.metric === metric)!;
 }
 
@@ -84,8 +91,13 @@ describe('decide', () => {
     const change = { figures: { writeP50Ms: 1.05 }, disk: 0.5 };
     const { verdict, results, disk } = decide(pairsOf(100, change), defaultRules(), LAST);
     expect(verdict).toBe('inconclusive');
-    expect(disk).toMatchObject({ verdict: 'inconclusive', text: 'The disk was noisy: a sync took 211 µs to 290 µs.' });
-    expect(resultOf(results, 'writeP50Ms').text).toContain('inconclusive. The disk was noisy');
+    expect(disk).toMatchObject({
+      id: 'noisy',
+      verdict: 'inconclusive',
+      fastMs: expect.closeTo(0.211, 3) as number,
+      slowMs: expect.closeTo(0.29, 3) as number,
+    });
+    expect(resultOf(results, 'writeP50Ms')).toMatchObject({ verdict: 'inconclusive', doubt: 'noisy-disk' });
   });
 
   it('decides although the disk moves, because both sides use it in turns', () => {
@@ -189,20 +201,17 @@ describe('the limits of a gate', () => {
   });
 
   it.each([
-    [10, 1.04, 'writeP50Ms', 'pass', 'The disk was steady'],
-    [10, 1.06, 'writeP50Ms', 'inconclusive', 'The disk was noisy'],
-    [10, 1.06, 'cpuMsPerWrite', 'pass', 'The disk was noisy'],
-    [9, 2, 'writeP50Ms', 'pass', '9 disk probes are too few'],
-  ])('blames %i probes that vary by %d for an undecided %s: %s', (length, factor, metric, verdict, text) => {
+    [10, 1.04, 'writeP50Ms', 'pass', 'steady'],
+    [10, 1.06, 'writeP50Ms', 'inconclusive', 'noisy'],
+    [10, 1.06, 'cpuMsPerWrite', 'pass', 'noisy'],
+    [9, 2, 'writeP50Ms', 'pass', 'few-probes'],
+  ])('blames %i probes that vary by %d for an undecided %s: %s', (length, factor, metric, verdict, id) => {
     const pairs = Array.from({ length }, (_, i) => ({
       baseline: { [metric]: 2 },
       candidate: { [metric]: i % 2 ? 1 : 5 },
       diskMs: i % 2 ? 2 : 2 * factor,
     }));
-    expect(decide(pairs, defaultRules(), LAST).disk).toMatchObject({
-      verdict,
-      text: expect.stringContaining(text) as string,
-    });
+    expect(decide(pairs, defaultRules(), LAST).disk).toMatchObject({ id, verdict, probes: length });
   });
 
   it.each([
@@ -215,19 +224,19 @@ describe('the limits of a gate', () => {
   });
 });
 
-it.each<[Partial<MetricResult>, RegExp]>([
-  [{ verdict: 'pass' }, /^$/],
-  [{ action: 'warn' }, /^$/],
-  [{ verdict: 'fail' }, /--bisect/],
-  [{ verdict: 'fail', action: 'warn' }, /only warns/],
-  [{ metric: 'candidate' }, /again/],
-  [{ obstacle: 'generator' }, /more CPUs/],
-  [{ obstacle: 'one-sided' }, /both sides alike/],
-  [{}, / 20m$/],
-  [{ couldHaveSeen: 0.11 }, / 10m$/],
-  [{ couldHaveSeen: 1.1 ** 4 - 1 }, / 60m$/],
-  [{ couldHaveSeen: 1.1 ** 6 - 1 }, /quieter/],
-])('the next step after five minutes with %j is %s', (changes, step) => {
+it.each<[Partial<MetricResult>, object[]]>([
+  [{ verdict: 'pass' }, []],
+  [{ action: 'warn' }, []],
+  [{ verdict: 'fail' }, [{ id: 'bisect', metrics: ['writeP50Ms'] }]],
+  [{ verdict: 'fail', action: 'warn' }, [{ id: 'look' }]],
+  [{ metric: 'candidate' }, [{ id: 'run-again' }]],
+  [{ obstacle: 'generator' }, [{ id: 'generator' }]],
+  [{ obstacle: 'one-sided' }, [{ id: 'one-sided' }]],
+  [{}, [{ id: 'longer', minutes: 20 }]],
+  [{ couldHaveSeen: 0.11 }, [{ id: 'longer', minutes: 10 }]],
+  [{ couldHaveSeen: 1.1 ** 4 - 1 }, [{ id: 'longer', minutes: 60 }]],
+  [{ couldHaveSeen: 1.1 ** 6 - 1 }, [{ id: 'quieter' }]],
+])('the next step after five minutes with %j is %j', (changes, step) => {
   const result: MetricResult = {
     metric: 'writeP50Ms',
     verdict: 'inconclusive',
@@ -237,8 +246,7 @@ it.each<[Partial<MetricResult>, RegExp]>([
     smallestEffect: 0.1,
     ...changes,
   };
-  const after = (verdict: 'fail' | 'inconclusive'): string =>
-    nextSteps({ verdict, durationS: 300, results: [result] }).join();
-  expect(after('inconclusive')).toMatch(step);
-  expect(after('fail')).toMatch(result.verdict === 'fail' ? step : /^$/);
+  const after = (verdict: 'fail' | 'inconclusive') => nextSteps({ verdict, durationS: 300, results: [result] });
+  expect(after('inconclusive')).toMatchObject(step);
+  expect(after('fail')).toMatchObject(result.verdict === 'fail' ? step : []);
 });

@@ -31,7 +31,7 @@ it.each([
 });
 
 const times = (count: number, side: SideFault['side'], kind: SideFault['kind'] = 'unserved'): SideFault[] =>
-  new Array<SideFault>(count).fill({ side, kind, text: 'failed' });
+  new Array<SideFault>(count).fill({ id: 'no-service', side, kind, message: 'failed' });
 
 it.each([
   [0, 9, 'pass'],

@@ -4,6 +4,7 @@ import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
 import { decide, LOOKS } from '../../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, knownMetric } from '../../../../src/harness/judge/gate/metrics.ts';
 import { compareWithHistory } from '../../../../src/harness/judge/gate/newest.ts';
+import { CPU, type RunFigure } from '../../../../src/harness/judge/gate/run-figures.ts';
 import { spreadVerdicts } from '../../../../src/harness/judge/gate/spread.ts';
 import { ERROR_RATES, worseVerdicts } from '../../../../src/harness/judge/gate/worse.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
@@ -92,22 +93,24 @@ it('lets no hiccup of an earlier night hide a higher p99', () => {
 it('says on which side a figure is missing, and by how much one changed', () => {
   const lacking = server({ cpuUsPerOp: null });
   const reasonOf = (history: Run[], newest: Run) =>
-    compareWithHistory(history, newest).reasons.find(({ text }) => text.startsWith('CPU'));
-  expect(reasonOf(nights(), lacking(night(7)))?.text).toContain('not measured in the newest run');
+    compareWithHistory(history, newest).reasons.find(
+      (one) => 'metric' in one && (one.metric as RunFigure).path === CPU.path,
+    );
+  expect(reasonOf(nights(), lacking(night(7)))?.id).toBe('unmeasured');
   const history = nights((day) => (day <= 2 ? lacking : same));
-  expect(reasonOf(history, night(7))?.text).toContain('only 4 earlier runs');
-  expect(reasonOf(nights(), night(7, 150))?.change?.ratio).toBe(1.5);
+  expect(reasonOf(history, night(7))).toMatchObject({ id: 'few-runs', metric: { earlier: [100, 100, 100, 100] } });
+  expect(reasonOf(nights(), night(7, 150))).toMatchObject({ id: 'spread', verdict: 'fail', measured: 150 });
 });
 
 it('notes the runs of the profile that it left out, and no others', () => {
   const others = [night(7, 100, { partial: true }), night(8, 100, { profile: { name: 'other' } })];
   expect(compareWithHistory(nights(), night(9)).notes).toEqual([]);
-  expect(compareWithHistory([...nights(), ...others], night(9)).notes).toEqual([expect.stringMatching(/: 1 run /)]);
+  expect(compareWithHistory([...nights(), ...others], night(9)).notes).toEqual([{ id: 'left-out', count: 1 }]);
 });
 
 it('suggests --machine-changed only if each side has one machine of its own', () => {
   const notesOf = (...changes: Change[]) => compareStored(changes.map((change, i) => change(night(i + 1)))).notes;
-  expect(notesOf(same, elsewhere, same, elsewhere)).toEqual([expect.stringContaining('--machine-changed')]);
-  expect(notesOf(same, elsewhere, same, same)).toBeUndefined();
-  expect(notesOf(same, same)).toBeUndefined();
+  expect(notesOf(same, elsewhere, same, elsewhere)).toEqual([{ id: 'machine-hint' }]);
+  expect(notesOf(same, elsewhere, same, same)).toEqual([]);
+  expect(notesOf(same, same)).toEqual([]);
 });

@@ -1,12 +1,10 @@
 /** Nights on a machine whose speed varies, with the times of the CPU suite. */
 import { expect, it } from 'vitest';
 import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
-import { historyOf } from '../../../../src/harness/report/history.ts';
-import { noiseText } from '../../../../src/harness/judge/gate/machine-speed.ts';
+import { cpuNoise } from '../../../../src/harness/judge/gate/machine-speed.ts';
 import { compareWithHistory } from '../../../../src/harness/judge/gate/newest.ts';
-import { render } from '../../../../src/harness/report/index.ts';
 import type { Run, SuiteTimes } from '../../../../src/harness/results/run/index.ts';
-import { night, NIGHTS, RUN } from './runs.ts';
+import { night, RUN } from './runs.ts';
 
 const times = (p50Ms: number, meanMs = p50Ms): SuiteTimes => ({ p50Ms, meanMs, stdDevMs: 0.01 });
 
@@ -34,13 +32,13 @@ it.each([
 });
 
 it.each([
-  [1.4, 1, 'inconclusive', /1.40 times as slow/],
-  [1.4, 1.5, 'fail', /1.40 times as slow/],
-  [0.7, 1.4, 'inconclusive', /1.43 times as fast/],
-  [1.05, 1.4, 'fail', /^$/],
-])('names a machine at %d times the usual time, with %d times the cost: %s', (slowdown, cost, verdict, note) => {
+  [1.4, 1, 'inconclusive', true],
+  [1.4, 1.5, 'fail', true],
+  [0.7, 1.4, 'inconclusive', true],
+  [1.05, 1.4, 'fail', false],
+])('names a machine at %d times the usual time, with %d times the cost: %s', (slowdown, cost, verdict, isNamed) => {
   const { notes, ...comparison } = compareWithHistory(STEADY, timed(20, slowdown, cost));
-  expect([comparison.verdict, notes!.join()]).toEqual([verdict, expect.stringMatching(note)]);
+  expect([comparison.verdict, notes]).toEqual([verdict, isNamed ? [{ id: 'other-speed', slowdown }] : []]);
 });
 
 it('does not compare the suites of two versions of Node.js', () => {
@@ -51,28 +49,10 @@ it('does not compare the suites of two versions of Node.js', () => {
 
 it.each([
   [times(1, 1.4), times(1.4), undefined],
-  [times(1), times(1, 1.6), 'other work'],
-  [times(1.6), times(1), 'before the run'],
+  [times(1), times(1, 1.6), 'other-work'],
+  [times(1.6), times(1), 'drift'],
 ])('calls %j and %j noisy for: %s', (before, after, why) => {
   const run = night(20, 100, { cpuSuite: { p50Ms: 1, before, after } });
-  expect(noiseText(run)).toEqual(why && expect.stringContaining(why));
-  expect(compareStored([night(1), run]).notes?.join()).toEqual(why && expect.stringContaining('noisy'));
-});
-
-const LIMITED = {
-  ...RUN.profile,
-  thresholds: [{ metric: 'total.responseMs.p99', comparison: '<' as const, value: 1 }],
-};
-
-it('takes no side in an inconclusive comparison, and marks what is over a limit', async () => {
-  const text = await render(compareStored([night(1), night(2, 50, { profile: LIMITED })]), 'text');
-  expect(text).toMatch(/^\? INCONCLUSIVE +These runs do not show whether the candidate is better or worse/);
-  expect(text).toMatch(/Response time p99 +! .* 1 ms\n/);
-});
-
-it('marks the limit and inconclusive runs in a trend, and says how many results it needs', async () => {
-  const history = historyOf([...NIGHTS.slice(0, 5), night(6, 100, { profile: LIMITED, verdict: 'inconclusive' })]);
-  const page = await render(history, 'html');
-  for (const text of ['that takes 9', 'limit of <span', 'the result was inconclusive', '>?</text>'])
-    expect(page).toContain(text);
+  expect(cpuNoise(run)?.id).toBe(why);
+  expect(compareStored([night(1), run]).notes).toMatchObject(why ? [{ id: 'noisy', noise: { id: why } }] : []);
 });

@@ -62,7 +62,7 @@ describe('the newest run against a history', () => {
     const moved = night(21, 130, ELSEWHERE);
     const unasked = compareWithHistory(NIGHTS, moved);
     expect(unasked.verdict).toBe('inconclusive');
-    expect(unasked.notes!.join(' ')).toMatch(/Graviton.*--machine-changed/);
+    expect(unasked.notes).toMatchObject([{ values: [RUN.environment.cpu, 'Graviton'] }, { id: 'other-machines' }]);
     expect(compareWithHistory(NIGHTS, moved, true).verdict).toBe('fail');
     const pairs = NIGHTS.map((run, i) => (i % 2 === 0 ? run : { ...run, ...ELSEWHERE }));
     expect([compareStored(pairs).verdict, compareStored(pairs, true).verdict]).toEqual(['inconclusive', 'pass']);
@@ -100,9 +100,9 @@ describe('the earlier runs', () => {
   it('are the latest 30 that are whole and of the same profile', () => {
     const many = Array.from({ length: 40 }, (_, i) => night(40 - i));
     const others = [night(41, 100, { partial: true }), night(42, 100, { profile: { name: 'other' } })];
-    const { baseline, notes } = compareWithHistory([...others, ...many], night(43));
-    expect(baseline).toMatch(/^30 earlier runs since 11 March 2026/);
-    expect(notes).toEqual([expect.stringMatching(/^Left out: 1 run /)]);
+    const { baselines, notes } = compareWithHistory([...others, ...many], night(43));
+    expect([baselines.length, baselines[0]!.id]).toEqual([30, 'night-11']);
+    expect(notes).toEqual([{ id: 'left-out', count: 1 }]);
     expect(compareWithHistory(many, night(43)).notes).toEqual([]);
   });
 

@@ -75,21 +75,25 @@ it('prefers a disk that is probably fast enough to one that is probably too slow
   expect(bestOf(offers).map(({ name }) => name)).toEqual(['azure-premium-v2']);
 });
 
-it.each<[DiskModel, string, string]>([
-  [probed(9.9), 'pass', 'as probed'],
-  [{ ...probed(10), confidence: 'high' }, 'fail', 'fitted'],
-  [{ ...probed(9.9), confidence: 'low' }, 'inconclusive', 'fast enough'],
-  [{ ...probed(10), confidence: 'low' }, 'inconclusive', 'too slow'],
-  [probed(2, 99, 899), 'pass', 'p99'],
-  [probed(2, 100), 'inconclusive', 'heartbeats'],
-  [probed(2, 2, 900), 'fail', 'stands still'],
-  [{ ...probed(), stalls: { everyS: 60, lengthMs: 900 } }, 'fail', 'stands still'],
-  [{ ...probed(), objection: { verdict: 'fail', text: 'slow commits' } }, 'fail', 'slow commits'],
-  [findDiskModel('gp3'), 'pass', 'fitted'],
-  [findDiskModel('nvme-plp'), 'inconclusive', 'class'],
-  [findDiskModel('nvme-consumer'), 'inconclusive', '0.24 to 11.7 ms'],
-])('judges the latency of a model: %#', (model, verdict, text) => {
-  expect(judgeModel(model)).toEqual({ verdict, text: expect.stringContaining(text) as string });
+it.each<[DiskModel, string, object]>([
+  [probed(9.9), 'pass', { id: 'p99', isProbed: true }],
+  [{ ...probed(10), confidence: 'high' }, 'fail', { id: 'p99', isProbed: false }],
+  [{ ...probed(9.9), confidence: 'low' }, 'inconclusive', { id: 'assumed', measured: 9.9, needed: 10 }],
+  [{ ...probed(10), confidence: 'low' }, 'inconclusive', { id: 'assumed', measured: 10, needed: 10 }],
+  [probed(2, 99, 899), 'pass', { id: 'p99' }],
+  [probed(2, 100), 'inconclusive', { id: 'hiccups' }],
+  [probed(2, 2, 900), 'fail', { id: 'stall', measured: 900 }],
+  [{ ...probed(), stalls: { everyS: 60, lengthMs: 900 } }, 'fail', { id: 'stall', measured: 900 }],
+  [
+    { ...probed(), objection: { verdict: 'fail', text: 'slow commits' } },
+    'fail',
+    { objection: { text: 'slow commits' } },
+  ],
+  [findDiskModel('gp3'), 'pass', { id: 'p99', isProbed: false }],
+  [findDiskModel('nvme-plp'), 'inconclusive', { id: 'objection' }],
+  [findDiskModel('nvme-consumer'), 'inconclusive', { id: 'objection' }],
+])('judges the latency of a model: %#', (model, verdict, ruling) => {
+  expect(judgeModel(model)).toMatchObject({ verdict, ...ruling });
 });
 
 it.each([

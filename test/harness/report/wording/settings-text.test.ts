@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { advise } from '../../../src/harness/judge/run.ts';
-import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/wording/settings-text.ts';
-import { GIB, remote, rtt, withSettings } from './advised.ts';
-import { defaultsOf, merged } from './merged-settings.ts';
+import { advise } from '../../../../src/harness/judge/run.ts';
+import { pasteText, SETTING_FORMATS } from '../../../../src/harness/report/wording/settings-text.ts';
+import { GIB, remote, rtt, withSettings } from '../../judge/advised.ts';
+import { defaultsOf, merged } from '../../judge/merged-settings.ts';
 
 const textFor = (format: (typeof SETTING_FORMATS)[number], rttMs: number, heartbeatIntervalMs = 100): string => {
   const settings = { heartbeatIntervalMs, electionTimeoutMs: 10 * heartbeatIntervalMs, quotaBackendBytes: 64 * GIB };

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { farthestPeer } from '../../../src/harness/judge/index.ts';
-import { probeTimeouts } from '../../../src/harness/report/wording/settings.ts';
-import { emptyLatency } from '../../../src/harness/results/run/index.ts';
-import { latencyOf } from '../../../src/harness/results/histogram.ts';
-import { buildProbe } from '../../support/run-builder.ts';
+import { farthestPeer } from '../../../../src/harness/judge/index.ts';
+import { probeTimeouts } from '../../../../src/harness/report/wording/settings.ts';
+import { emptyLatency } from '../../../../src/harness/results/run/index.ts';
+import { latencyOf } from '../../../../src/harness/results/histogram.ts';
+import { buildProbe } from '../../../support/run-builder.ts';
 
 const around = (ms: number) => latencyOf(new Array<number>(200).fill(ms));
 const peer = (address: string, connectMs: number, requestMs?: number) => ({

@@ -1,0 +1,22 @@
+/** The short texts about disk models and trials. */
+import { expect, it } from 'vitest';
+import { findDiskModel } from '../../../../src/common/disk-models/index.ts';
+import { judgeModel } from '../../../../src/harness/judge/disk-models.ts';
+import { fitText } from '../../../../src/harness/report/wording/disk-models.ts';
+import { missText } from '../../../../src/harness/report/wording/load.ts';
+
+it.each([
+  ['gp3', 'fitted'],
+  ['azure-premium-v2', 'probably fast enough'],
+  ['azure-p30', 'probably too slow'],
+  ['nvme-plp', 'class'],
+  ['nvme-consumer', '0.24 to 11.7 ms'],
+])('says of %s: %s', (name, text) => {
+  expect(fitText(judgeModel(findDiskModel(name)))).toContain(text);
+});
+
+it('says why a rate was not held', () => {
+  expect(missText({ id: 'slow', quantile: 'p99', needed: 50 })).toBe('p99 must be below 50 ms');
+  expect(missText({ id: 'unsent', measured: 0.89 })).toBe('only 89% of the requests were sent');
+  expect(missText({ id: 'errors', measured: 1 })).toBe('1 request failed');
+});
