@@ -10,7 +10,7 @@ import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
-import { limitText } from '../../../src/harness/report/describe/gate-summary.ts';
+import { limitText } from '../../../src/harness/report/describe/gate.ts';
 import { wordedDecision } from '../../../src/harness/report/wording/gate.ts';
 import { storeProfiles } from '../../../src/harness/store/profiles.ts';
 import { runCli } from '../../support/cli.ts';
@@ -34,7 +34,7 @@ it('passes with the entries that it printed, until their day', () => {
 });
 
 it('says in which direction each metric is worse, and why a large change passes', () => {
-  expect(FAILED.results.map(limitText)).toEqual([
+  expect(FAILED.results.map((one) => limitText(one))).toEqual([
     'worse above +2%',
     'worse below -4.8%',
     'worse above +25%',

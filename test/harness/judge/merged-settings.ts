@@ -1,6 +1,6 @@
 /** Merges pasted settings with the defaults of their distribution, as that does it. */
 import { parse } from 'yaml';
-import type { SettingFormat } from '../../../src/harness/judge/index.ts';
+import type { SettingFormat } from '../../../src/harness/report/wording/settings-text.ts';
 
 type Values = Record<string, string | number>;
 

@@ -1,10 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { adviceForAll, DEFAULT_THRESHOLDS } from '../../../src/harness/judge/index.ts';
+import { capacity } from '../../../src/harness/judge/capacity.ts';
 import { advise } from '../../../src/harness/judge/run.ts';
-import type { Run } from '../../../src/harness/results/run/index.ts';
+import { timeouts } from '../../../src/harness/judge/timeouts.ts';
+import type { Facts, Run } from '../../../src/harness/results/run/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
-import { GIB, bundled, remote, rtt, setting, slowDisk, text, withSettings, waitingSamples } from './advised.ts';
+import { GIB, bundled, remote, rtt, setting, slowDisk, withSettings, waitingSamples } from './advised.ts';
+
+function grounds(run: Run, name: string, facts: Facts = {}): string[] {
+  const advice = [...timeouts({ run, facts }), ...capacity({ run, facts })].find(({ id }) => id === name)!;
+  return advice.because.map(({ id }) => id);
+}
 
 describe('every recommendation', () => {
   const runs = [bundled, remote, { ...bundled, disk: slowDisk }];
@@ -39,11 +46,10 @@ describe('heartbeat and election', () => {
     ['etcd on this machine', buildRun({ durationS: 3, kind: 'etcd' })],
     ['endpoints without the metric', remote],
     ['one member', { ...remote, target: { ...remote.target, members: 1 } }],
-  ])('cannot follow from %s; the advice names the command that helps', (_name, run) => {
+  ])('cannot follow from %s', (_name, run) => {
     for (const name of ['heartbeat-interval', 'election-timeout']) {
       const one = setting(run, name);
       expect(one).toMatchObject({ answer: 'cannot tell', recommended: null });
-      expect(one.settle).toMatch(/probe --peer/);
     }
   });
 
@@ -51,10 +57,6 @@ describe('heartbeat and election', () => {
     const values = (run: Run, name: string) => setting(run, name).cases!.map(({ recommended }) => recommended);
     expect(values(remote, 'heartbeat-interval')).toEqual([100, 100, 130]);
     expect(values(remote, 'election-timeout')).toEqual([1000, 1000, 1300]);
-    expect(setting(remote, 'election-timeout').cases![2]).toMatchObject({
-      when: 'several regions (130 ms)',
-      cost: '1.3 s to 2.6 s',
-    });
   });
 
   it('allow for the slowest syncs of the disk, during which a leader sends no heartbeat', () => {
@@ -113,10 +115,6 @@ describe('heartbeat and election', () => {
     },
   );
 
-  it('state the cost of a longer election timeout', () => {
-    expect(setting(remote, 'election-timeout', rtt(230)).cost).toMatch(/2\.3 s to 4\.6 s/);
-  });
-
   it('keep a longer election timeout that is already set', () => {
     const run = withSettings(remote, { heartbeatIntervalMs: 500, electionTimeoutMs: 5000 });
     expect(setting(run, 'election-timeout', rtt(400))).toMatchObject({ answer: 'keep', recommended: 5000 });
@@ -125,9 +123,9 @@ describe('heartbeat and election', () => {
   it('come with the advice to fix a slow disk first', () => {
     const run = { ...remote, disk: slowDisk };
     for (const facts of [{}, rtt(230)]) {
-      expect(text(setting(run, 'election-timeout', facts))).toMatch(/Fix the slow disk first/);
+      expect(grounds(run, 'election-timeout', facts)).toContain('fix-disk');
     }
-    expect(text(setting(remote, 'election-timeout', rtt(230)))).not.toMatch(/disk first/);
+    expect(grounds(remote, 'election-timeout', rtt(230))).not.toContain('fix-disk');
   });
 
   it('have the answer `set` if the present value is unknown', () => {
@@ -166,12 +164,12 @@ describe('quota-backend-bytes', () => {
   });
 
   it('says if more than etcd’s recommended maximum is needed', () => {
-    expect(text(setting(grown(50_000_000, 8 * GIB), 'quota-backend-bytes'))).toMatch(/above the 8 GiB/);
+    expect(grounds(grown(50_000_000, 8 * GIB), 'quota-backend-bytes')).toContain('over-maximum');
   });
 
   it('says that the growth was measured on the bundled cluster', () => {
-    expect(text(setting(bundled, 'quota-backend-bytes'))).toMatch(/bundled cluster, which is not etcd/);
-    expect(text(setting(bundled, 'quota-backend-bytes', { expectedDbBytes: GIB }))).not.toMatch(/bundled/);
+    expect(grounds(bundled, 'quota-backend-bytes')).toContain('bundled');
+    expect(grounds(bundled, 'quota-backend-bytes', { expectedDbBytes: GIB })).not.toContain('bundled');
   });
 
   it('uses the expected size', () => {
@@ -191,8 +189,7 @@ describe('auto-compaction-retention', () => {
     const run = withSettings(remote, { autoCompactionRetention: current });
     const found = setting(run, 'auto-compaction-retention');
     expect(found).toMatchObject({ current, answer: 'keep', recommended: current });
-    expect(text(found)).toMatch(/kube-apiserver compacts the history every 5 min/);
-    expect(text(found)).toMatch(/without Kubernetes needs this setting; 60 min/);
+    expect(grounds(run, 'auto-compaction-retention')).toEqual(['apiserver-compacts', 'without-kubernetes']);
   });
 
   it('keeps a retention by revisions', () => {

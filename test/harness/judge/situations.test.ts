@@ -1,6 +1,7 @@
 /** Known situations of production clusters, and what experienced operators do in each. */
 import { describe, expect, it } from 'vitest';
 import { advise } from '../../../src/harness/judge/run.ts';
+import { timeouts } from '../../../src/harness/judge/timeouts.ts';
 import { pasteText } from '../../../src/harness/report/wording/settings-text.ts';
 import type { MemberSample, Run } from '../../../src/harness/results/run/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
@@ -49,7 +50,9 @@ describe('syncs with a p99 of 60 ms', () => {
     expect(advise(run).cause?.steps[0]).toMatch(/to a faster disk that nothing else uses/);
     for (const name of ['heartbeat-interval', 'election-timeout']) {
       expect(setting(run, name, rtt(1)).answer).toBe('keep');
-      expect(text(setting(run, name, rtt(1)))).toMatch(/Fix the slow disk first/);
+      expect(timeouts({ run, facts: rtt(1) }).find(({ id }) => id === name)!.because).toContainEqual({
+        id: 'fix-disk',
+      });
     }
   });
 });

@@ -11,8 +11,8 @@ export function logDomain(values: readonly number[]): [number, number] {
   const positive = values.filter((value) => value > 0);
   const low = positive.length === 0 ? 1 : Math.max(LEAST_MS, smallest(positive));
   const high = positive.length === 0 ? 10 : largest(positive, low);
-  const domain: [number, number] = [roundDown(low), roundUp(high)];
-  return domain[0] === domain[1] ? [domain[0], domain[1] * 10] : domain;
+  const [from, to] = [roundDown(low), roundUp(high)];
+  return [from, from === to ? to * 10 : to];
 }
 
 /** Ticks at 1, 2 and 5 times each power of ten, or only at the powers if that gives more than `most`. */
@@ -35,7 +35,7 @@ export function linearTop(values: readonly number[]): number {
 }
 
 /** Vega expression that formats a duration in ms. */
-export const DURATION_LABEL =
+const DURATION_LABEL =
   "datum.value < 1 ? format(datum.value * 1000, '~r') + ' µs' : datum.value < 1000 ? format(datum.value, '~r') + ' ms' : format(datum.value / 1000, '~r') + ' s'";
 
 function roundDown(value: number): number {
@@ -69,24 +69,29 @@ interface Lines {
 
 /** One line for each label, on a logarithmic axis of milliseconds. */
 export function latencyLines({ labels, values, x, budgetMs, reachesMs = 0, points }: Lines): object[] {
-  const data = { values: values.map((value) => ({ ...value, ms: Math.max(LEAST_MS, value.ms) })) };
-  const domain = logDomain([...data.values.map(({ ms }) => ms), budgetMs ?? 0, reachesMs]);
-  const axis = { values: logTicks(domain), labelExpr: DURATION_LABEL };
-  const y = scaled('ms', domain, axis, { type: 'log' });
-  const { color, strokeDash } = seriesEncoding(labels);
+  const data = values.map((value) => ({ ...value, ms: Math.max(LEAST_MS, value.ms) }));
+  const domain = logDomain([...data.map(({ ms }) => ms), budgetMs ?? 0, reachesMs]);
+  const y = logY('ms', domain);
+  const bySeries = (range: readonly unknown[]): object => byValue('series', labels, range);
+  const styles = SERIES.slice(0, labels.length);
+  const color = bySeries(styles.map(({ colour }) => COLOUR[colour]));
+  const strokeDash = bySeries(styles.map(({ dash }) => (dash.length === 0 ? [1, 0] : dash)));
   const point = { type: 'point', filled: true, size: 50, opacity: 1 };
   return [
     ...horizontalLine(budgetMs, { color: COLOUR.fail }),
-    { data, mark: 'line', encoding: { x, y, color, strokeDash } },
-    ...(points === undefined ? [] : [{ data, mark: point, encoding: { x, y, color, ...points } }]),
+    layer(data, { type: 'line' }, { x, y, color, strokeDash }),
+    ...(points === undefined ? [] : [layer(data, point, { x, y, color, ...points })]),
   ];
 }
 
 /** The legend of `latencyLines`. */
 export function linesLegend(labels: readonly string[], budgetMs?: number): LegendEntry[] {
   const lines = labels.map((label, i): LegendEntry => ({ label, mark: 'line', ...SERIES[i]! }));
-  if (budgetMs !== undefined) lines.push({ label: `limit of ${formatMs(budgetMs)}`, mark: 'line', colour: 'fail' });
-  return lines;
+  return budgetMs === undefined ? lines : [...lines, limitEntry(`limit of ${formatMs(budgetMs)}`)];
+}
+
+export function limitEntry(label: string): LegendEntry {
+  return { label, mark: 'line', colour: 'fail' };
 }
 
 /** A logarithmic x axis, by default of milliseconds. */
@@ -95,52 +100,32 @@ export function logX(field: string, domain: readonly [number, number], ticks: nu
   return scaled(field, domain, axis, { type: 'log', nice: false });
 }
 
-/** Gives each value of `series` its own colour and dashes. */
-function seriesEncoding(labels: readonly string[]): { readonly color: object; readonly strokeDash: object } {
-  const bySeries = (range: readonly unknown[]): object => ({
-    field: 'series',
-    type: 'nominal',
-    legend: null,
-    scale: { domain: labels, range },
-  });
-  const styles = labels.map((_, i) => SERIES[i]!);
-  return {
-    color: bySeries(styles.map(({ colour }) => COLOUR[colour])),
-    strokeDash: bySeries(styles.map(({ dash }) => (dash.length === 0 ? [1, 0] : dash))),
-  };
+/** A logarithmic y axis of milliseconds. */
+export function logY(field: string, domain: readonly [number, number], axis: object = {}): object {
+  return scaled(field, domain, { values: logTicks(domain), labelExpr: DURATION_LABEL, ...axis }, { type: 'log' });
 }
 
 /** An x axis of seconds. */
 export function timeX(spanS: number, width: WidthName, field = 't'): object {
-  return scaled(field, [0, spanS], timeAxis(spanS, width === 'wide' ? 10 : 4), { nice: false });
-}
-
-function timeAxis(spanS: number, ticks: number): object {
   const [unitS, unit] = spanS > 3 * 3_600 ? [3_600, 'h'] : spanS > 180 ? [60, 'min'] : [1, 's'];
-  const step = unitS * roundUp(Math.max(1, spanS / ticks / unitS));
+  const step = unitS * roundUp(Math.max(1, spanS / (width === 'wide' ? 10 : 4) / unitS));
   const values: number[] = [];
   for (let t = 0; t <= spanS * 1.0001; t += step) values.push(t);
-  return {
-    values,
-    labelFlush: true,
-    labelExpr: `format(datum.value / ${unitS}, '~r') + ' ${unit}'`,
-  };
+  const labelExpr = `format(datum.value / ${unitS}, '~r') + ' ${unit}'`;
+  return scaled(field, [0, spanS], { values, labelFlush: true, labelExpr }, { nice: false });
 }
 
-/** A circle for a rate that met the objective, a cross for one that did not. */
-export const HELD_SHAPE = {
-  field: 'held',
-  legend: null,
-  scale: { domain: [true, false], range: ['circle', 'cross'] },
-};
+/** Gives each value of a field its own colour, dash or shape. */
+export function byValue(field: string, domain: readonly unknown[], range: readonly unknown[]): object {
+  return { field, type: 'nominal', legend: null, scale: { domain, range } };
+}
 
 /** One colour for values within the budget, another for those over it. */
-export const LATE_COLOUR = {
-  field: 'late',
-  type: 'nominal',
-  legend: null,
-  scale: { domain: [false, true], range: [COLOUR.accent, COLOUR.fail] },
-};
+export const LATE_COLOUR = byValue('late', [false, true], [COLOUR.accent, COLOUR.fail]);
+export const OWN_COLOUR = { field: 'colour', type: 'nominal', scale: null };
+
+export const DOTTED = { type: 'rule', color: COLOUR.text, strokeDash: [2, 3] };
+export const LABEL = { type: 'text', color: COLOUR.text, fontSize: 12 };
 
 /** Counts per second as an area, with a dashed line at `expectedPerS`. */
 export function rateArea(values: readonly { t: number; perS: number }[], x: object, expectedPerS?: number): object[] {
@@ -149,27 +134,31 @@ export function rateArea(values: readonly { t: number; perS: number }[], x: obje
   const color = COLOUR.accent;
   const mark = { type: 'area', color, fillOpacity: 0.18, line: { color, strokeWidth: 2 } };
   return [
-    { data: { values }, mark, encoding: { x, y: scaled('perS', domain, axis) } },
+    layer(values, mark, { x, y: scaled('perS', domain, axis) }),
     ...horizontalLine(expectedPerS, { color: COLOUR.text, strokeDash: [5, 4] }),
   ];
 }
 
 export function horizontalLine(at: number | undefined, style: object): object[] {
-  if (at === undefined) return [];
-  const mark = { type: 'rule', strokeWidth: 1.5, ...style };
-  return [{ data: { values: [{ at }] }, mark, encoding: { y: { field: 'at', type: 'quantitative' } } }];
+  return at === undefined ? [] : [layer([{ at }], { type: 'rule', strokeWidth: 1.5, ...style }, { y: numeric('at') })];
 }
 
 /** Dotted vertical lines at values of the x axis. */
-export function verticalLines(field: string, at: readonly number[]): object {
-  return {
-    data: { values: at.map((value) => ({ [field]: value })) },
-    mark: { type: 'rule', color: COLOUR.text, strokeDash: [2, 3] },
-    encoding: { x: { field, type: 'quantitative' } },
-  };
+export function verticalLines(field: string, at: readonly number[], style: object = {}): object {
+  const values = at.map((value) => ({ [field]: value }));
+  return layer(values, { ...DOTTED, ...style }, { x: numeric(field) });
+}
+
+export function layer(values: readonly object[], mark: object, encoding: object): object {
+  return { data: { values }, mark, encoding };
+}
+
+/** A field on the scale that another layer sets. */
+export function numeric(field: string): object {
+  return { field, type: 'quantitative' };
 }
 
 /** The encoding of a numeric field. */
 export function scaled(field: string, domain: readonly number[], axis: object | null, scale: object = {}): object {
-  return { field, type: 'quantitative', scale: { ...scale, domain }, axis };
+  return { ...numeric(field), scale: { ...scale, domain }, axis };
 }

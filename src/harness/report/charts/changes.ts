@@ -1,5 +1,5 @@
 import type { Verdict } from '../../results/run/index.ts';
-import { verticalLines, scaled } from './axes.ts';
+import { LABEL, OWN_COLOUR, scaled, verticalLines } from './axes.ts';
 import { type Chart, COLOUR, type ColourName } from './draw.ts';
 
 export interface Change {
@@ -20,20 +20,14 @@ const TICKS = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 1, 1.05, 1.1, 1.25, 1.5, 2
 /** The change of each metric of a gate, with its interval. */
 export function changesChart(changes: readonly Change[], table: Chart['table']): Chart | undefined {
   if (changes.length === 0) return undefined;
-  const values = changes.map(({ label, verdict, ratio, interval: [low, high] }, row) => ({
-    label,
-    ratio,
-    low,
-    high,
-    row,
-    colour: COLOUR[STYLES[verdict].colour],
-  }));
-  const domain = [
-    Math.min(0.95, ...values.map(({ low }) => low)),
-    Math.max(1.05, ...values.map(({ high }) => high)),
-  ] as const;
+  const values = changes.map(({ label, verdict, ratio, interval: [low, high] }, row) => {
+    const colour = COLOUR[STYLES[verdict].colour];
+    return { label, ratio, low, high, row, colour };
+  });
+  const bounds = changes.flatMap(({ interval }) => interval);
+  const domain = [Math.min(0.95, ...bounds), Math.max(1.05, ...bounds)] as const;
   const y = scaled('row', [changes.length - 0.6, -0.6], null, { nice: false });
-  const color = { field: 'colour', type: 'nominal', scale: null };
+  const color = OWN_COLOUR;
   return {
     title: 'Change from the baseline',
     caption: 'The dot is the change, and the bar its 95% interval. The axis is logarithmic.',
@@ -48,10 +42,7 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
         { mark: { type: 'rule', x: -48, x2: 'width', color: COLOUR.grid }, encoding: { y } },
         { mark: { type: 'rule', strokeWidth: 3 }, encoding: { x: x('low'), x2: { field: 'high' }, y, color } },
         { mark: { type: 'circle', size: 80, opacity: 1 }, encoding: { x: x('ratio'), y, color } },
-        {
-          mark: { type: 'text', x: -48, dy: -13, align: 'left', fontSize: 12, color: COLOUR.text },
-          encoding: { y, text: { field: 'label' } },
-        },
+        { mark: { ...LABEL, x: -48, dy: -13, align: 'left' }, encoding: { y, text: { field: 'label' } } },
         verticalLines('ratio', [1]),
       ];
       return { data: { values }, layer };

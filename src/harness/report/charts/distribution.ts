@@ -1,6 +1,7 @@
 import { filledBuckets, type Histogram, histogramFrom } from '../../results/histogram.ts';
 import { formatCount, formatMs, formatShare, isMeasured, type Latency } from '../../results/run/index.ts';
-import { LATE_COLOUR, latencyLines, linesLegend, logDomain, logX, scaled } from './axes.ts';
+import { sum } from '../../results/stats/index.ts';
+import { LABEL, LATE_COLOUR, latencyLines, layer, linesLegend, logDomain, logX, numeric, scaled } from './axes.ts';
 import { type Chart, COLOUR, SERIES, type WidthName } from './draw.ts';
 
 const RANGES_PER_DECADE = 10;
@@ -19,10 +20,18 @@ export function fsyncChart(
   const bounds = rangeBounds(logDomain([Math.max(0.01, latency.min), latency.max, budgetMs / 2, budgetMs * 2]));
   const domain: [number, number] = [bounds[0]!, bounds.at(-1)!];
   const counts = countsIn(histogramFrom(latency), bounds);
-  const cells = counts.map((count, i) => ({ low: bounds[i]!, high: bounds[i + 1]!, count }));
-  const bars = cells.filter(({ count }) => count > 0);
-  const late = cells.filter(({ low }) => low >= budgetMs * 0.999).reduce((sum, { count }) => sum + count, 0);
-  const top = 10 ** Math.ceil(Math.log10(Math.max(10, ...counts)));
+  const cells = counts.map((count, i) => ({ low: bounds[i]!, high: bounds[i + 1]!, count, base: 0.5 }));
+  const bars = cells.filter(({ count }) => count > 0).map((bar) => ({ ...bar, late: bar.low >= budgetMs * 0.999 }));
+  const late = sum(bars, (bar) => (bar.late ? bar.count : 0));
+  const decades = Math.ceil(Math.log10(Math.max(10, ...counts)));
+  const ticks = Array.from({ length: decades + 1 }, (_, i) => 10 ** i);
+  const axis = { values: ticks, labelExpr: "format(datum.value, ',')" };
+  const y = scaled('count', [0.5, 10 ** decades], axis, { type: 'log' });
+  const dashed = { color: COLOUR.text, strokeDash: [5, 4], strokeWidth: 1.5 };
+  const lines = [
+    ...labelledLine(budgetMs, { color: COLOUR.fail, strokeWidth: 2 }, `${formatMs(budgetMs)} limit`, 2, domain),
+    ...labelledLine(latency.p99, dashed, `p99 ${formatMs(latency.p99)}`, 1, domain),
+  ];
   return {
     title,
     caption: `Number of ${calls} by duration. The p99 must be below the limit of ${formatMs(budgetMs)}. Both axes are logarithmic.`,
@@ -34,7 +43,11 @@ export function fsyncChart(
     description: `${formatCount(latency.count)} ${calls}: median ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}, max ${formatMs(latency.max)}. ${formatShare(late / latency.count)} took ${formatMs(budgetMs)} or longer.`,
     height: 200,
     top: 2 * LABEL_ROW + 6,
-    spec: (width) => fsyncSpec(bars, domain, budgetMs, latency.p99, top, width),
+    spec: (width) => {
+      const x = logX('low', domain, width === 'wide' ? 14 : 6);
+      const encoding = { x, x2: { field: 'high' }, y, y2: { field: 'base' }, color: LATE_COLOUR };
+      return { layer: [layer(bars, { type: 'rect', stroke: COLOUR.surface, strokeWidth: 1 }, encoding), ...lines] };
+    },
     table: {
       columns: ['Duration', 'Count', 'Share'],
       rows: bars.map(({ low, high, count }) => [
@@ -46,59 +59,15 @@ export function fsyncChart(
   };
 }
 
-interface Bar {
-  readonly low: number;
-  readonly high: number;
-  readonly count: number;
-}
-
-function fsyncSpec(
-  bars: readonly Bar[],
-  domain: readonly [number, number],
-  budgetMs: number,
-  p99Ms: number,
-  top: number,
-  width: WidthName,
-): object {
-  const x = logX('low', domain, width === 'wide' ? 14 : 6);
-  const counts: number[] = [];
-  for (let tick = 1; tick <= top; tick *= 10) counts.push(tick);
-  const y = scaled('count', [0.5, top], { values: counts, labelExpr: "format(datum.value, ',')" }, { type: 'log' });
-  // Each label has its own row above the plot and is aligned so that it stays inside.
-  const line = (at: number, mark: object, label: string, row: number): object[] => {
-    const align = Math.log(at / domain[0]) > Math.log(domain[1] / domain[0]) / 2 ? 'right' : 'left';
-    const text = { type: 'text', fontSize: 12, fontWeight: 'bold', color: COLOUR.text, align };
-    const top = -LABEL_ROW * row;
-    return [
-      {
-        data: { values: [{ at }] },
-        mark: { type: 'rule', ...mark },
-        encoding: { x: { field: 'at', type: 'quantitative' }, y: { value: top - 4 }, y2: { value: 'height' } },
-      },
-      {
-        data: { values: [{ at, label }] },
-        mark: { ...text, dx: align === 'left' ? 5 : -5, dy: top + 2 },
-        encoding: { x: { field: 'at', type: 'quantitative' }, y: { value: 0 }, text: { field: 'label' } },
-      },
-    ];
-  };
-  return {
-    layer: [
-      {
-        data: { values: bars.map((bar) => ({ ...bar, base: 0.5, late: bar.low >= budgetMs * 0.999 })) },
-        mark: { type: 'rect', stroke: COLOUR.surface, strokeWidth: 1 },
-        encoding: {
-          x,
-          x2: { field: 'high' },
-          y,
-          y2: { field: 'base' },
-          color: LATE_COLOUR,
-        },
-      },
-      ...line(budgetMs, { color: COLOUR.fail, strokeWidth: 2 }, `${formatMs(budgetMs)} limit`, 2),
-      ...line(p99Ms, { color: COLOUR.text, strokeDash: [5, 4], strokeWidth: 1.5 }, `p99 ${formatMs(p99Ms)}`, 1),
-    ],
-  };
+/** Each label has its own row above the plot and is aligned so that it stays inside. */
+function labelledLine(at: number, style: object, label: string, row: number, [low, high]: [number, number]): object[] {
+  const side = Math.log(at / low) > Math.log(high / low) / 2 ? { align: 'right', dx: -5 } : { align: 'left', dx: 5 };
+  const [x, top] = [numeric('at'), -LABEL_ROW * row];
+  const text = { ...LABEL, fontWeight: 'bold', ...side, dy: top + 2 };
+  return [
+    layer([{ at }], { type: 'rule', ...style }, { x, y: { value: top - 4 }, y2: { value: 'height' } }),
+    layer([{ at, label }], text, { x, y: { value: 0 }, text: { field: 'label' } }),
+  ];
 }
 
 /** Ten ranges for each power of ten, so that 10 ms is a bound. */

@@ -1,5 +1,6 @@
 import type { Frame } from '../../results/gate.ts';
 import { formatShare } from '../../results/run/index.ts';
+import { OWN_COLOUR } from './axes.ts';
 import { type Chart, COLOUR, MARGINS, WIDTHS } from './draw.ts';
 
 const ROW_HEIGHT = 18;
@@ -42,13 +43,10 @@ export function flameChart(frames: readonly Frame[], what: string): Chart | unde
         return { x, y, x2: x + share * whole - 1, y2: y + ROW_HEIGHT - 1, colour, opacity, label };
       });
       const place = { x: pixels('x'), y: pixels('y') };
-      const color = { field: 'colour', type: 'nominal', scale: null };
+      const box = { ...place, x2: { field: 'x2' }, y2: { field: 'y2' } };
       const text = { type: 'text', align: 'left', dx: 3, dy: ROW_HEIGHT / 2, fontSize: FONT_SIZE, color: COLOUR.ink };
       const layer = [
-        {
-          mark: 'rect',
-          encoding: { ...place, x2: { field: 'x2' }, y2: { field: 'y2' }, color, opacity: pixels('opacity') },
-        },
+        { mark: 'rect', encoding: { ...box, color: OWN_COLOUR, opacity: pixels('opacity') } },
         { mark: text, transform: [{ filter: 'datum.label' }], encoding: { ...place, text: { field: 'label' } } },
       ];
       return { data: { values }, layer };

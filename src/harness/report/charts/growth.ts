@@ -1,7 +1,7 @@
 import type { Plan } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { countOf, formatBytes, formatCount, formatShare } from '../../results/run/index.ts';
-import { linearTop, scaled } from './axes.ts';
+import { layer, limitEntry, linearTop, scaled } from './axes.ts';
 import { type Chart, COLOUR } from './draw.ts';
 import { withMarks } from './time.ts';
 
@@ -11,7 +11,8 @@ const MOST_DISKS = 5;
 
 /** The size of the database by the number of nodes, with the quotas and the nodes at which disks become too slow. */
 export function growthChart(plan: Plan): Chart {
-  const { target, curve } = plan;
+  const { target } = plan;
+  const curve = plan.curve.map((point) => ({ ...point, at: point.nodes }));
   const one = target ?? plan;
   const quotas = [...new Set([one.quotaBytes.value, DEFAULT_THRESHOLDS.quotaMax.value])];
   const most = curve.at(-1)!.nodes;
@@ -29,28 +30,17 @@ export function growthChart(plan: Plan): Chart {
     legend: [
       { label: 'database', mark: 'line', colour: 'accent' },
       { label: target === undefined ? 'this cluster' : 'now, and as planned', mark: 'dot', colour: 'accent' },
-      {
-        label: `${quotas.length === 1 ? 'quota' : 'quotas'} of ${quotas.map(formatBytes).join(' and ')}`,
-        mark: 'line',
-        colour: 'fail',
-      },
+      limitEntry(`${quotas.length === 1 ? 'quota' : 'quotas'} of ${quotas.map(formatBytes).join(' and ')}`),
     ],
     description: `${formatBytes(one.databaseBytes.value)} with ${countOf(one.nodes, 'node')}.`,
     height: 240,
-    layers: (width) =>
-      layers(
-        curve.map((point) => ({ ...point, at: point.nodes })),
-        { quotas, points, axis: { tickCount: width === 'wide' ? 8 : 4, labelExpr: "format(datum.value, ',')" } },
-      ),
+    layers: (width) => {
+      const axis = { tickCount: width === 'wide' ? 8 : 4, labelExpr: "format(datum.value, ',')" };
+      return layers(curve, { quotas, points, axis });
+    },
     table: {
       columns: ['Nodes', 'Pods', 'Database', 'At least', 'At most'],
-      rows: curve.map(({ nodes, pods, bytes, lowBytes, highBytes }) => [
-        formatCount(nodes),
-        formatCount(pods),
-        formatBytes(bytes),
-        formatBytes(lowBytes),
-        formatBytes(highBytes),
-      ]),
+      rows: curve.map((point) => [formatCount(point.nodes), formatCount(point.pods), ...sizeCells(point)]),
     },
   });
 }
@@ -73,7 +63,7 @@ export function monthsChart(plan: Plan): Chart {
     legend: [
       { label: 'database', mark: 'line', colour: 'accent' },
       { label: `alert at ${formatShare(share)}`, mark: 'line', colour: 'second', dash: ALERT_DASH },
-      { label: `quota of ${formatBytes(quota)}`, mark: 'line', colour: 'fail' },
+      limitEntry(`quota of ${formatBytes(quota)}`),
     ],
     description: `From ${formatBytes(byMonth[0]!.bytes)} to ${formatBytes(byMonth.at(-1)!.bytes)} in ${countOf(horizon.months, 'month')}.`,
     height: 170,
@@ -82,15 +72,16 @@ export function monthsChart(plan: Plan): Chart {
     }),
     table: {
       columns: ['Month', 'Database', 'At least', 'At most'],
-      rows: byMonth.map(({ month, bytes, lowBytes, highBytes }) => [
-        month,
-        ...[bytes, lowBytes, highBytes].map(formatBytes),
-      ]),
+      rows: curve.map((point) => [point.month, ...sizeCells(point)]),
     },
   };
 }
 
 type Point = Readonly<Record<'at' | 'lowBytes' | 'bytes' | 'highBytes', number>>;
+
+function sizeCells({ bytes, lowBytes, highBytes }: Point): string[] {
+  return [bytes, lowBytes, highBytes].map(formatBytes);
+}
 
 interface Drawn {
   readonly quotas: readonly number[];
@@ -110,24 +101,16 @@ function layers(curve: readonly Point[], { quotas, alerts = [], points = [], axi
   }));
   const x = scaled('at', [0, most], { ...axis, labelFlush: true }, { nice: false });
   const y = (field: string): object => scaled(field, [0, top], { tickCount: 5, labelExpr: "datum.value + ' GiB'" });
-  const rules = (sizes: readonly number[], style: object): object => ({
-    data: { values: sizes.map((bytes) => ({ size: bytes / GIB })) },
-    mark: { type: 'rule', strokeWidth: 1.5, ...style },
-    encoding: { y: y('size') },
-  });
+  const rules = (sizes: readonly number[], style: object): object => {
+    const lines = sizes.map((bytes) => ({ size: bytes / GIB }));
+    return layer(lines, { type: 'rule', strokeWidth: 1.5, ...style }, { y: y('size') });
+  };
+  const [color, at] = [COLOUR.accent, { x, y: y('size') }];
   return [
-    {
-      data: { values },
-      mark: { type: 'area', color: COLOUR.accent, fillOpacity: 0.18 },
-      encoding: { x, y: y('low'), y2: { field: 'high' } },
-    },
+    layer(values, { type: 'area', color, fillOpacity: 0.18 }, { x, y: y('low'), y2: { field: 'high' } }),
     rules(quotas, { color: COLOUR.fail }),
     rules(alerts, { color: COLOUR.second, strokeDash: ALERT_DASH }),
-    { data: { values }, mark: { type: 'line', color: COLOUR.accent, strokeWidth: 2 }, encoding: { x, y: y('size') } },
-    {
-      data: { values: points },
-      mark: { type: 'point', shape: 'triangle-up', filled: true, size: 110, opacity: 1, color: COLOUR.accent },
-      encoding: { x, y: y('size') },
-    },
+    layer(values, { type: 'line', color, strokeWidth: 2 }, at),
+    layer(points, { type: 'point', shape: 'triangle-up', filled: true, size: 110, opacity: 1, color }, at),
   ];
 }

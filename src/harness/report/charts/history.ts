@@ -1,7 +1,7 @@
 import type { HistoryRow } from '../../probe/index.ts';
 import { formatMs } from '../../results/run/index.ts';
 import { latencyLines, linesLegend, verticalLines, scaled } from './axes.ts';
-import type { Chart, WidthName } from './draw.ts';
+import type { Chart } from './draw.ts';
 
 /** p50 and p99 of all probes of one disk, with the changes of the p99. */
 export function historyChart(
@@ -12,6 +12,11 @@ export function historyChart(
 ): Chart | undefined {
   if (rows.length < 2) return undefined;
   const newest = rows.at(-1)!;
+  const values = rows.flatMap(({ p50Ms, p99Ms }, index) => [
+    { index: index + 1, series: 'p50', ms: p50Ms },
+    { index: index + 1, series: 'p99', ms: p99Ms },
+  ]);
+  const moves = rows.flatMap(({ moved }, index) => (moved === undefined ? [] : [index + 0.5]));
   return {
     title: `${name} over time`,
     caption:
@@ -19,26 +24,14 @@ export function historyChart(
     legend: linesLegend(['p50', 'p99'], budgetMs),
     description: `${rows.length} probes; the newest has a p99 of ${formatMs(newest.p99Ms)}.`,
     height: 180,
-    spec: (width) => spec(rows, budgetMs, width),
+    spec: (width) => {
+      const step = Math.ceil(rows.length / (width === 'wide' ? 20 : 6));
+      const ticks = rows.flatMap((_, index) => (index % step === 0 ? index + 1 : []));
+      const axis = { values: ticks, labelExpr: "'#' + datum.value" };
+      const x = scaled('index', [0.5, rows.length + 0.5], axis, { nice: false });
+      const lines = latencyLines({ labels: ['p50', 'p99'], values, x, budgetMs, points: {} });
+      return { layer: [verticalLines('index', moves), ...lines] };
+    },
     table,
   };
-}
-
-function spec(rows: readonly HistoryRow[], budgetMs: number, width: WidthName): object {
-  const values = rows.flatMap(({ p50Ms, p99Ms }, index) => [
-    { index: index + 1, series: 'p50', ms: p50Ms },
-    { index: index + 1, series: 'p99', ms: p99Ms },
-  ]);
-  const moves = rows.flatMap(({ moved }, index) => (moved === undefined ? [] : [index + 0.5]));
-  const most = width === 'wide' ? 20 : 6;
-  const step = Math.max(1, Math.ceil(rows.length / most));
-  const ticks = rows.map((_, index) => index + 1).filter((index) => (index - 1) % step === 0);
-  const x = scaled(
-    'index',
-    [0.5, rows.length + 0.5],
-    { values: ticks, labelExpr: "'#' + datum.value" },
-    { nice: false },
-  );
-  const lines = latencyLines({ labels: ['p50', 'p99'], values, x, budgetMs, points: {} });
-  return { layer: [verticalLines('index', moves), ...lines] };
 }

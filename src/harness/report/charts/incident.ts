@@ -3,7 +3,7 @@ import { clockText } from '../../judge/diagnosis/causes/phrases.ts';
 import { countOf, formatMs } from '../../results/run/index.ts';
 import { type Chart, COLOUR, type ColourName, type WidthName } from './draw.ts';
 import { EVENT_MARKS, TABLE_ROWS, withMarks } from './time.ts';
-import { scaled } from './axes.ts';
+import { LABEL, layer, scaled } from './axes.ts';
 
 const STYLES: Readonly<Record<MarkKind, { readonly label: string; readonly colour: ColourName }>> = {
   still: { label: 'paused or down', colour: 'fail' },
@@ -53,11 +53,8 @@ export function incidentChart({ members, incident }: Diagnosis): Chart | undefin
     layers: (width) => {
       const x = clockX(startedAt, [fromT, toT], width);
       const leastS = (toT - fromT) / (width === 'wide' ? 280 : 100);
-      const bars = (values: readonly object[], color: string): object => ({
-        data: { values },
-        mark: { type: 'rect', color },
-        encoding: { x, x2: { field: 'endT' }, y, y2: { field: 'bottom' } },
-      });
+      const bars = (values: readonly object[], color: string): object =>
+        layer(values, { type: 'rect', color }, { x, x2: { field: 'endT' }, y, y2: { field: 'bottom' } });
       const troubles = kinds.map((kind, row) => {
         const values = marks
           .filter((mark) => mark.kind === kind)
@@ -67,12 +64,8 @@ export function incidentChart({ members, incident }: Diagnosis): Chart | undefin
           });
         return bars(values, COLOUR[STYLES[kind].colour]);
       });
-      const mark = { type: 'text', align: 'left', baseline: 'bottom', dy: -3, fontSize: 12, color: COLOUR.text };
-      return [
-        bars(lanes, COLOUR.shade),
-        ...troubles,
-        { data: { values: lanes }, mark, encoding: { x, y, text: { field: 'name' } } },
-      ];
+      const mark = { ...LABEL, align: 'left', baseline: 'bottom', dy: -3 };
+      return [bars(lanes, COLOUR.shade), ...troubles, layer(lanes, mark, { x, y, text: { field: 'name' } })];
     },
     table: {
       columns: ['Time', 'Member', 'What', 'Longest'],

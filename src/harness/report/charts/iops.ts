@@ -1,7 +1,7 @@
 import type { Plan } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { formatCount, formatMs } from '../../results/run/index.ts';
-import { horizontalLine, latencyLines, linesLegend, logX } from './axes.ts';
+import { DOTTED, horizontalLine, latencyLines, layer, limitEntry, linesLegend, logX } from './axes.ts';
 import { type Chart, COLOUR } from './draw.ts';
 
 const { walFsyncHealthyP99, slowApply } = DEFAULT_THRESHOLDS;
@@ -16,39 +16,29 @@ export function iopsChart(
   const values = points.flatMap(({ iops, burstSyncMs, compactionCommitMs }) =>
     [burstSyncMs, compactionCommitMs].map((ms, i) => ({ iops, series: LABELS[i]!, ms })),
   );
-  const data = { values: marks };
+  const [budgetMs, commitMs] = [walFsyncHealthyP99.value, slowApply.value];
   return {
     title: 'Latency by IOPS',
     caption:
       'Computed, with IOPS from left to right. Commits miss their limit only if 1% of those in five minutes are that slow.',
     legend: [
       ...linesLegend(LABELS),
-      { label: `WAL limit of ${formatMs(walFsyncHealthyP99.value)}`, mark: 'line', colour: 'fail' },
-      { label: `commit limit of ${formatMs(slowApply.value)}`, mark: 'line', colour: 'fail', dash: COMMIT_DASH },
+      limitEntry(`WAL limit of ${formatMs(budgetMs)}`),
+      { ...limitEntry(`commit limit of ${formatMs(commitMs)}`), dash: COMMIT_DASH },
     ],
     description: `Marked: ${marks.map(({ name, iops }) => `${name} at ${formatCount(iops)} IOPS`).join(', ')}.`,
     height: 220,
     top: 18,
     spec: (width) => {
-      const x = logX(
-        'iops',
-        [points[0]!.iops, points.at(-1)!.iops],
-        width === 'wide' ? 9 : 4,
-        "format(datum.value, ',')",
-      );
+      const domain = [points[0]!.iops, points.at(-1)!.iops] as const;
+      const x = logX('iops', domain, width === 'wide' ? 9 : 4, "format(datum.value, ',')");
       const text = { type: 'text', color: COLOUR.text, fontWeight: 'bold', baseline: 'bottom', dy: -3 };
       return {
         layer: [
-          ...horizontalLine(slowApply.value, { color: COLOUR.fail, strokeDash: COMMIT_DASH }),
-          ...latencyLines({
-            labels: LABELS,
-            values,
-            x,
-            budgetMs: walFsyncHealthyP99.value,
-            reachesMs: slowApply.value,
-          }),
-          { data, mark: { type: 'rule', color: COLOUR.text, strokeDash: [2, 3] }, encoding: { x } },
-          { data, mark: text, encoding: { x, y: { value: 0 }, text: { field: 'name' } } },
+          ...horizontalLine(commitMs, { color: COLOUR.fail, strokeDash: COMMIT_DASH }),
+          ...latencyLines({ labels: LABELS, values, x, budgetMs, reachesMs: commitMs }),
+          layer(marks, DOTTED, { x }),
+          layer(marks, text, { x, y: { value: 0 }, text: { field: 'name' } }),
         ],
       };
     },

@@ -1,18 +1,13 @@
-import {
-  formatMs,
-  formatNumber,
-  formatRate,
-  isMeasured,
-  type Knee,
-  type Probe,
-  type Run,
-} from '../../results/run/index.ts';
-import { HELD_SHAPE, latencyLines, linearTop, linesLegend, logDomain, logX, verticalLines, scaled } from './axes.ts';
-import { type Chart, COLOUR, type WidthName } from './draw.ts';
+import { formatMs, formatNumber, formatRate, isMeasured, type Knee, type Probe } from '../../results/run/index.ts';
+import { byValue, latencyLines, linearTop, linesLegend, logDomain, logX, scaled } from './axes.ts';
+import { LABEL, layer, numeric, verticalLines } from './axes.ts';
+import type { Chart, WidthName } from './draw.ts';
+
+/** A circle for a rate that met the objective, a cross for one that did not. */
+const HELD_SHAPE = byValue('held', [true, false], ['circle', 'cross']);
 
 /** Latency at each rate that was tried, with the highest rate that met the objective. */
-export function kneeChart(run: Run): Chart | undefined {
-  const knee = run.knee;
+export function kneeChart({ knee }: { readonly knee?: Knee | undefined }): Chart | undefined {
   if (knee === undefined || knee.points.length === 0) return undefined;
   const found =
     knee.maxRatePerS === null
@@ -96,10 +91,8 @@ function ladderSpec(rungs: readonly Rung[], heldPerS: number, budgetMs: number, 
   if (heldPerS === 0) return { layer: lines };
   const toTheRight = Math.log(heldPerS / rates[0]) > Math.log(rates[1] / rates[0]) / 2;
   const side = toTheRight ? { align: 'right', dx: -4 } : { align: 'left', dx: 4 };
-  const label = {
-    data: { values: [{ rate: heldPerS, label: `up to ${formatRate(heldPerS)}` }] },
-    mark: { type: 'text', fontSize: 12, fontWeight: 'bold', color: COLOUR.text, baseline: 'bottom', dy: -4, ...side },
-    encoding: { x: { field: 'rate', type: 'quantitative' }, y: { value: 0 }, text: { field: 'label' } },
-  };
+  const mark = { ...LABEL, fontWeight: 'bold', baseline: 'bottom', dy: -4, ...side };
+  const encoding = { x: numeric('rate'), y: { value: 0 }, text: { field: 'label' } };
+  const label = layer([{ rate: heldPerS, label: `up to ${formatRate(heldPerS)}` }], mark, encoding);
   return { layer: [...lines, verticalLines('rate', [heldPerS]), label] };
 }

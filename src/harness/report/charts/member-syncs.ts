@@ -31,12 +31,8 @@ export function syncChart({ members, series, startedAt, durationS }: Diagnosis):
       const ascending = values.toSorted((a, b) => a.ms - b.ms);
       const longest = new Map(ascending.map((one) => [`${one.series} ${Math.floor(one.t / slotS)}`, one]));
       const x = clockX(startedAt, domain, width);
-      return latencyLines({
-        labels,
-        values: [...longest.values()],
-        x,
-        points: { shape: { value: 'triangle-up' } },
-      }).slice(-1);
+      const points = { shape: { value: 'triangle-up' } };
+      return latencyLines({ labels, values: [...longest.values()], x, points }).slice(-1);
     },
     table: {
       columns: ['Time', 'Member', 'Longest sync'],

@@ -1,5 +1,5 @@
 import { formatMs, formatShare, isMeasured, type Probe } from '../../results/run/index.ts';
-import { LATE_COLOUR, LEAST_MS, logDomain, logX } from './axes.ts';
+import { LABEL, LATE_COLOUR, layer, LEAST_MS, logDomain, logX } from './axes.ts';
 import { type Chart, COLOUR, type WidthName } from './draw.ts';
 
 type Phase = NonNullable<Probe['phases']>[number];
@@ -32,14 +32,8 @@ function spec(phases: readonly Phase[], budgetMs: number, width: WidthName): obj
   const rows = phases.map(({ name, walFsyncMs, p99IntervalMs, verdict }) => {
     const p99 = Math.max(LEAST_MS, walFsyncMs.p99 ?? 0);
     const [low, high] = p99IntervalMs ?? [p99, walFsyncMs.max ?? p99];
-    return {
-      name,
-      p99,
-      low: Math.max(LEAST_MS, low),
-      high,
-      late: verdict === 'fail',
-      label: `${name} · ${formatMs(p99)}`,
-    };
+    const label = `${name} · ${formatMs(p99)}`;
+    return { name, label, p99, low: Math.max(LEAST_MS, low), high, budgetMs, late: verdict === 'fail' };
   });
   const domain = logDomain([...rows.flatMap(({ low, high, p99 }) => [low, high, p99]), budgetMs]);
   const x = (field: string): object => logX(field, domain, width === 'wide' ? 12 : 5);
@@ -52,29 +46,16 @@ function spec(phases: readonly Phase[], budgetMs: number, width: WidthName): obj
     scale: { padding: 0 },
   };
   const color = LATE_COLOUR;
+  // One piece of the budget line in each row, so that it does not cross the names.
+  const budget = { type: 'tick', orient: 'vertical', thickness: 2, size: 20, yOffset: 8, color: COLOUR.fail };
+  const interval = { type: 'rule', strokeWidth: 6, opacity: 0.35, strokeCap: 'round', yOffset: 8 };
+  const point = { type: 'point', filled: true, size: 90, opacity: 1, shape: 'diamond', yOffset: 8 };
   return {
     layer: [
-      // One piece of the budget line in each row, so that it does not cross the names.
-      {
-        data: { values: rows.map(({ name }) => ({ name, budgetMs })) },
-        mark: { type: 'tick', orient: 'vertical', thickness: 2, size: 20, yOffset: 8, color: COLOUR.fail },
-        encoding: { x: x('budgetMs'), y },
-      },
-      {
-        data: { values: rows },
-        mark: { type: 'rule', strokeWidth: 6, opacity: 0.35, strokeCap: 'round', yOffset: 8 },
-        encoding: { x: x('low'), x2: { field: 'high' }, y, color },
-      },
-      {
-        data: { values: rows },
-        mark: { type: 'point', filled: true, size: 90, opacity: 1, shape: 'diamond', yOffset: 8 },
-        encoding: { x: x('p99'), y, color },
-      },
-      {
-        data: { values: rows },
-        mark: { type: 'text', align: 'left', fontSize: 12, color: COLOUR.text, dy: -8 },
-        encoding: { x: { value: 2 }, y, text: { field: 'label' } },
-      },
+      layer(rows, budget, { x: x('budgetMs'), y }),
+      layer(rows, interval, { x: x('low'), x2: { field: 'high' }, y, color }),
+      layer(rows, point, { x: x('p99'), y, color }),
+      layer(rows, { ...LABEL, align: 'left', dy: -8 }, { x: { value: 2 }, y, text: { field: 'label' } }),
     ],
   };
 }

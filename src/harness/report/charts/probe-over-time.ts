@@ -34,9 +34,7 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
     },
     table: stretchTable(seconds, ['Samples', 'p50', 'p99', 'Max', 'Segment switches'], (one) => [
       formatCount(one.count),
-      formatMs(one.p50),
-      formatMs(one.p99),
-      formatMs(one.max),
+      ...LATENCY_LINES.map((line) => formatMs(one[line])),
       one.switches === undefined ? '–' : formatCount(one.switches),
     ]),
     description: `Latency over ${formatSeconds(spanS)} against a limit of ${formatMs(budgetMs)}; max ${formatMs(largest(seconds.map(({ max }) => max)))}.`,

@@ -9,17 +9,7 @@ import {
   type Run,
   type SeriesPoint,
 } from '../../results/run/index.ts';
-import {
-  DURATION_LABEL,
-  latencyLines,
-  LEAST_MS,
-  linesLegend,
-  logDomain,
-  logTicks,
-  rateArea,
-  timeX,
-  scaled,
-} from './axes.ts';
+import { latencyLines, layer, LEAST_MS, linesLegend, logDomain, logY, numeric, rateArea, timeX } from './axes.ts';
 import { countsIn } from './distribution.ts';
 import { type Chart, COLOUR, type WidthName } from './draw.ts';
 import {
@@ -103,12 +93,10 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
       const all = slices(MOST_POINTS[width]);
       const x = timeX(spanOf(run.series), width);
       const completed = all.map(({ t, completedPerS }) => ({ t, perS: completedPerS }));
-      const errors = {
-        data: { values: all.flatMap(({ t, errorsPerS }) => (errorsPerS > 0 ? { t, errorsPerS } : [])) },
-        mark: { type: 'point', color: COLOUR.fail, filled: true, size: 30, shape: 'triangle-up' },
-        encoding: { x, y: { field: 'errorsPerS', type: 'quantitative' } },
-      };
-      return [...warmupLayer(all), ...rateArea(completed, x, asked), ...(anyErrors ? [errors] : [])];
+      const failed = all.flatMap(({ t, errorsPerS }) => (errorsPerS > 0 ? { t, errorsPerS } : []));
+      const mark = { type: 'point', color: COLOUR.fail, filled: true, size: 30, shape: 'triangle-up' };
+      const errors = anyErrors ? [layer(failed, mark, { x, y: numeric('errorsPerS') })] : [];
+      return [...warmupLayer(all), ...rateArea(completed, x, asked), ...errors];
     },
     table: sliceTable(slices, ['Completed/s', 'Errors/s', 'Skipped/s'], (one) =>
       [one.completedPerS, one.errorsPerS, one.skippedPerS].map(formatNumber),
@@ -157,13 +145,8 @@ function sliceTable(slices: Slices, columns: readonly string[], cells: (slice: S
 function warmupLayer(all: readonly Slice[]): object[] {
   const last = all.findLast((one) => one.warmup);
   if (last === undefined) return [];
-  return [
-    {
-      data: { values: [{ from: 0, to: endOf(last) }] },
-      mark: { type: 'rect', color: COLOUR.shade },
-      encoding: { x: { field: 'from', type: 'quantitative' }, x2: { field: 'to' } },
-    },
-  ];
+  const mark = { type: 'rect', color: COLOUR.shade };
+  return [layer([{ from: 0, to: endOf(last) }], mark, { x: numeric('from'), x2: { field: 'to' } })];
 }
 
 const COLUMNS: Readonly<Record<WidthName, number>> = { wide: 60, narrow: 30 };
@@ -186,10 +169,7 @@ export function heatMapChart(run: Run, slices: Slices): Chart | undefined {
     spec: (width) => heatMapSpec(run, slices, domain, width),
     table: {
       columns: ['Time', ...bounds.slice(0, -1).map((low, i) => `${formatMs(low)} – ${formatMs(bounds[i + 1]!)}`)],
-      rows: rows.map((one) => [
-        `${timeText(one.t)}`,
-        ...countsIn(histogramFrom(one.responseMs), bounds).map(formatCount),
-      ]),
+      rows: rows.map((one) => [timeText(one.t), ...countsIn(histogramFrom(one.responseMs), bounds).map(formatCount)]),
       note: `Number of requests in each latency range. Each row covers ${formatSeconds(rows[0]?.spanS ?? 1)}.`,
     },
   };
@@ -212,18 +192,11 @@ function heatMapSpec(run: Run, slices: Slices, domain: readonly [number, number]
   const most = Math.max(...cells.map((cell) => cell.share));
   const shadeOf = (share: number): number =>
     SHADES[Math.min(SHADES.length - 1, Math.floor(Math.sqrt(share / most) * SHADES.length))]!;
-  const spanS = spanOf(run.series);
-  return {
-    data: { values: cells.map((cell) => ({ ...cell, shade: shadeOf(cell.share) })) },
-    mark: { type: 'rect', color: COLOUR.accent },
-    encoding: {
-      x: timeX(spanS, width, 'from'),
-      x2: { field: 'to' },
-      y: scaled('low', domain, { values: logTicks(domain), labelExpr: DURATION_LABEL, grid: false }, { type: 'log' }),
-      y2: { field: 'high' },
-      fillOpacity: { field: 'shade', type: 'quantitative', scale: null, legend: null },
-    },
-  };
+  const values = cells.map((cell) => ({ ...cell, shade: shadeOf(cell.share) }));
+  const [x, y] = [timeX(spanOf(run.series), width, 'from'), logY('low', domain, { grid: false })];
+  const fillOpacity = { ...numeric('shade'), scale: null, legend: null };
+  const encoding = { x, x2: { field: 'to' }, y, y2: { field: 'high' }, fillOpacity };
+  return layer(values, { type: 'rect', color: COLOUR.accent }, encoding);
 }
 
 function logBounds([low, high]: readonly [number, number], rows: number): number[] {

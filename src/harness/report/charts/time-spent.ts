@@ -1,6 +1,7 @@
 import { timeSpent, type TimeSpent } from '../../judge/index.ts';
 import { formatMs, type Reason, type Run } from '../../results/run/index.ts';
 import { type Blocks, chart, table } from '../blocks.ts';
+import { LABEL, OWN_COLOUR } from './axes.ts';
 import { COLOUR } from './draw.ts';
 
 const PLACES: Readonly<Record<keyof TimeSpent['ms'], string>> = {
@@ -27,23 +28,13 @@ export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
   ].map((bar) => ({ ...bar, time: bar.ms === undefined ? 'not measured' : formatMs(Math.min(bar.ms, slowMs)) }));
   const title = 'Where the time went';
   const data = { columns: [title, 'Time'], rows: bars.map(({ name, time }) => [name, time]) };
-  const values = bars.map(({ ms = 0, ...bar }) => ({
-    ...bar,
-    ms: Math.min(ms, slowMs),
-    label: `${bar.name} · ${bar.time}`,
-  }));
+  const values = bars.map((bar) => ({ ...bar, ms: Math.min(bar.ms ?? 0, slowMs), label: `${bar.name} · ${bar.time}` }));
   // Names are above their bars, because a narrow screen has no room beside the plot.
   const y = { field: 'name', type: 'nominal', sort: null, axis: null };
   const x = { field: 'ms', type: 'quantitative', axis: null, scale: { domain: [0, slowMs] } };
   const layer = [
-    {
-      mark: { type: 'bar', size: 10, yOffset: 9 },
-      encoding: { x, y, color: { field: 'colour', type: 'nominal', scale: null } },
-    },
-    {
-      mark: { type: 'text', align: 'left', fontSize: 12, color: COLOUR.text, dy: -6 },
-      encoding: { x: { value: 0 }, y, text: { field: 'label' } },
-    },
+    { mark: { type: 'bar', size: 10, yOffset: 9 }, encoding: { x, y, color: OWN_COLOUR } },
+    { mark: { ...LABEL, align: 'left', dy: -6 }, encoding: { x: { value: 0 }, y, text: { field: 'label' } } },
   ];
   const drawn = {
     title,

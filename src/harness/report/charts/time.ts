@@ -1,6 +1,7 @@
 /** What charts over time have in common: the number of points, and marks for events. */
 import { endOf, type Span } from '../../results/merged-series.ts';
 import { formatNumber, type RunEvent } from '../../results/run/index.ts';
+import { layer, numeric, verticalLines } from './axes.ts';
 import { type Chart, COLOUR, type LegendEntry, type WidthName } from './draw.ts';
 
 /** The most points that a line over time can show at each width. */
@@ -90,44 +91,25 @@ export function withMarks(marks: readonly TimeMark[], span: number, { layers, ..
 function markLayers(marks: readonly TimeMark[], spanS: number, width: WidthName): object[] {
   const events = [...marks].sort((a, b) => a.t - b.t);
   if (events.length === 0) return [];
-  const x = { field: 't', type: 'quantitative' };
+  // One line for each pixel, so that a thousand slow syncs do not make a thousand shapes.
+  const pixels = events.map(({ t }) => Math.round((800 * t) / spanS));
+  const times = events.filter((_, i) => pixels[i] !== pixels[i - 1]).map(({ t }) => t);
+  const mark = { type: 'text', color: COLOUR.text, fontSize: 11, fontWeight: 'bold', baseline: 'bottom' };
+  const encoding = { x: numeric('t'), y: { value: 0 }, text: { field: 'letter' } };
+  const rows = letters(events, NEAR[width] * spanS);
   return [
-    {
-      data: { values: distinct(events, spanS).map(({ t }) => ({ t })) },
-      mark: { type: 'rule', color: COLOUR.text, strokeDash: [2, 3], strokeWidth: 1 },
-      encoding: { x },
-    },
-    ...letters(events, NEAR[width] * spanS).map((values, row) => ({
-      data: { values },
-      mark: {
-        type: 'text',
-        color: COLOUR.text,
-        fontSize: 11,
-        fontWeight: 'bold',
-        baseline: 'bottom',
-        dy: -3 - row * EVENT_ROW_HEIGHT,
-      },
-      encoding: { x, y: { value: 0 }, text: { field: 'letter' } },
-    })),
+    verticalLines('t', times, { strokeWidth: 1 }),
+    ...rows.map((values, row) => layer(values, { ...mark, dy: -3 - row * EVENT_ROW_HEIGHT }, encoding)),
   ];
 }
 
 /** Distributes the letters over the rows. A letter without room is left out; the table has all events. */
 function letters(marks: readonly TimeMark[], nearS: number): TimeMark[][] {
   const rows: TimeMark[][] = Array.from({ length: ROWS }, () => []);
-  for (const { t, letter, label } of marks) {
-    const free = rows.find((row) => {
-      const last = row.at(-1);
-      return last === undefined || t - last.t >= nearS;
-    });
-    const repeated = rows.some((row) => row.at(-1)?.letter === letter && t - (row.at(-1)?.t ?? 0) < nearS);
-    if (!repeated) free?.push({ t, letter, label });
+  for (const mark of marks) {
+    const near = rows.map((row) => row.findLast(({ t }) => mark.t - t < nearS));
+    const isRepeated = near.some((last) => last?.letter === mark.letter);
+    if (!isRepeated) rows[near.indexOf(undefined)]?.push(mark);
   }
   return rows.filter((row) => row.length > 0);
-}
-
-/** Keeps one event for each pixel, so that a thousand slow syncs do not make a thousand shapes. */
-function distinct(sorted: readonly TimeMark[], spanS: number): readonly TimeMark[] {
-  const pixels = sorted.map(({ t }) => Math.round((800 * t) / spanS));
-  return sorted.filter((_, i) => pixels[i] !== pixels[i - 1]);
 }

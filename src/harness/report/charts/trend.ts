@@ -2,7 +2,7 @@ import type { HistoryEntry, Trend } from '../../results/gate.ts';
 import { largest } from '../../results/stats/index.ts';
 import { MARKS } from '../blocks.ts';
 import { shownMetric } from '../wording/gate.ts';
-import { horizontalLine, linesLegend, verticalLines, scaled } from './axes.ts';
+import { horizontalLine, layer, limitEntry, linesLegend, verticalLines, scaled } from './axes.ts';
 import { type Chart, COLOUR, SERIES, type WidthName } from './draw.ts';
 
 const DAY_MS = 86_400_000;
@@ -29,9 +29,7 @@ export function trendChart(entries: readonly HistoryEntry[], trend: Trend): Char
     caption: `By date, in UTC.${trend.changes.length > 0 ? ' A dotted line marks a lasting change.' : ''}`,
     legend: [
       ...(lines.length === 1 ? [] : linesLegend(labels)),
-      ...(trend.limit === undefined
-        ? []
-        : [{ label: `limit of ${cell(trend.limit)}`, mark: 'line', colour: 'fail' } as const]),
+      ...(trend.limit === undefined ? [] : [limitEntry(`limit of ${cell(trend.limit)}`)]),
       ...MARKED.filter(({ verdict }) => entries.some((one) => one.verdict === verdict)).map(
         ({ verdict, ...entry }) => ({ ...entry, mark: 'letter', letter: MARKS[verdict].sign }) as const,
       ),
@@ -42,11 +40,7 @@ export function trendChart(entries: readonly HistoryEntry[], trend: Trend): Char
     spec: (width) => spec(entries, trend, width),
     table: {
       columns: ['Date', 'Version', ...labels],
-      rows: entries.map(({ startedAt, version }, i) => [
-        dateText(startedAt),
-        version,
-        ...lines.map((line) => cell(line[i])),
-      ]),
+      rows: entries.map((one, i) => [dateText(one.startedAt), one.version, ...lines.map((line) => cell(line[i]))]),
     },
   };
 }
@@ -63,33 +57,25 @@ function spec(entries: readonly HistoryEntry[], trend: Trend, width: WidthName):
   const timeAxis = { values: apart(times, gapMs), labelExpr, labelFlush: true };
   const x = scaled('t', domain, timeAxis, { nice: false, zero: false });
   const ticks = roundTicks(largest([...lines.flat(), limit].map((value) => value ?? 0)), unit === 'bytes');
-  const axis = {
-    values: ticks,
-    labelFontSize: 11,
-    labelPadding: 4,
-    labelExpr: `${JSON.stringify(ticks.map(format))}[round(datum.value / ${ticks[1]})]`,
-  };
+  const tickLabels = `${JSON.stringify(ticks.map(format))}[round(datum.value / ${ticks[1]})]`;
+  const axis = { values: ticks, labelFontSize: 11, labelPadding: 4, labelExpr: tickLabels };
   const y = scaled('value', [0, ticks.at(-1)!], axis, { nice: false });
   const drawn = lines.map((line, i) => {
     const color = COLOUR[SERIES[i]!.colour];
-    return {
-      data: { values: times.map((t, at) => ({ t, value: line[at] })) },
-      mark: { type: 'line', color, strokeDash: SERIES[i]!.dash, point: { color } },
-      encoding: { x, y },
-    };
+    const points = times.map((t, at) => ({ t, value: line[at] }));
+    return layer(points, { type: 'line', color, strokeDash: SERIES[i]!.dash, point: { color } }, { x, y });
   });
   const upgrades = times.filter((_, i) => entries[i]!.version !== entries[i - 1]?.version);
-  const versions = apart(upgrades, gapMs).map((t) => ({
-    data: { values: [{ t, version: entries[times.indexOf(t)]!.version }] },
-    mark: { type: 'text', y: -12, color: COLOUR.text, align: times.at(-1)! - t < gapMs / 2 ? 'right' : 'left' },
-    encoding: { x, text: { field: 'version' } },
-  }));
+  const versions = apart(upgrades, gapMs).map((t) => {
+    const mark = { type: 'text', y: -12, color: COLOUR.text, align: times.at(-1)! - t < gapMs / 2 ? 'right' : 'left' };
+    return layer([{ t, version: entries[times.indexOf(t)]!.version }], mark, { x, text: { field: 'version' } });
+  });
   const moves = changes.map(({ index }) => (times[index - 1]! + times[index]!) / 2);
-  const signs = MARKED.map(({ verdict, colour }) => ({
-    data: { values: times.map((t, at) => ({ t, value: entries[at]!.verdict === verdict ? lines[0]![at] : null })) },
-    mark: { type: 'text', text: MARKS[verdict].sign, dy: -11, fontWeight: 'bold', color: COLOUR[colour] },
-    encoding: { x, y },
-  }));
+  const signs = MARKED.map(({ verdict, colour }) => {
+    const points = times.map((t, at) => ({ t, value: entries[at]!.verdict === verdict ? values[at] : null }));
+    const mark = { type: 'text', text: MARKS[verdict].sign, dy: -11, fontWeight: 'bold', color: COLOUR[colour] };
+    return layer(points, mark, { x, y });
+  });
   const limits = horizontalLine(limit, { color: COLOUR.fail });
   return { layer: [...limits, ...drawn, ...signs, ...versions, verticalLines('t', moves)] };
 }

@@ -19,7 +19,7 @@ import {
   table,
 } from '../blocks.ts';
 import { settingsSection } from './advice.ts';
-import { AND, OR, byPercentile, joined, machineFacts, machineText, percentiles, runAgain } from './parts.ts';
+import { AND, OR, byPercentile, ifKnown, joined, machineFacts, machineText, percentiles, runAgain } from './parts.ts';
 import { probeReasons } from './probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
 import { probeEvidence } from './probe-evidence.ts';
@@ -173,8 +173,7 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, writeWaits }: Fl
     if (probe === undefined || probe.verdict === 'pass') continue;
     reasons.push({ mark: probe.verdict, text: joined([`${host}: ${decidingText(probe)}.`, nextStepOf(probe)], ' ') });
   }
-  const [slowest] = writeWaits;
-  const fastest = writeWaits.at(-1);
+  const [slowest, fastest] = [writeWaits[0], writeWaits.at(-1)];
   if (slowest !== undefined && fastest !== undefined && slowest.p99Ms > 2 * fastest.p99Ms) {
     warn(
       `Writes are slowest when ${slowest.leader} is the leader: 99% wait up to ${formatMs(slowest.p99Ms)}, against ${formatMs(fastest.p99Ms)} with ${fastest.leader}.`,
@@ -187,14 +186,8 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, writeWaits }: Fl
 function roundTripTable({ hosts, rttMs }: Fleet): DataTable | undefined {
   if (rttMs.length === 0) return undefined;
   const names = hosts.map(({ host }) => host).sort();
-  return {
-    columns: ['From', ...names.map((name) => `to ${name}`)],
-    rows: names.map((from) => [
-      from,
-      ...names.map((to) => {
-        const found = rttMs.find((one) => one.from === from && one.to === to);
-        return found === undefined ? '–' : formatMs(found.meanMs);
-      }),
-    ]),
-  };
+  const cell = (from: string, to: string): string =>
+    ifKnown(rttMs.find((one) => one.from === from && one.to === to)?.meanMs, formatMs) ?? '–';
+  const rows = names.map((from) => [from, ...names.map((to) => cell(from, to))]);
+  return { columns: ['From', ...names.map((name) => `to ${name}`)], rows };
 }

@@ -7,7 +7,6 @@ import { formatBytes, formatMs } from '../../results/run/index.ts';
 import { type Blocks, chart, list, paragraph, paste, section } from '../blocks.ts';
 import { flameChart } from '../charts/flame.ts';
 import type { ResultOf } from '../result.ts';
-import { joined } from './parts.ts';
 
 const COSTS: Readonly<Record<CostKind, { name: string; per: string; format: (value: number) => string }>> = {
   cpu: { name: 'CPU time', per: ' per request', format: formatMs },
@@ -51,16 +50,10 @@ function whereBlocks({ metric, skipped, cost = 'cpu', functions = [], frames = [
   if (skipped !== undefined) return paragraph(`Not profiled: ${skipped}.`);
   const { name, per, format } = COSTS[cost];
   const repeated = `etcd’s profiler ran for “${metricOf(metric).name}”.`;
-  const items = functions.map(({ name: title, baseline, candidate, callers }) => ({
-    title,
-    text: joined(
-      [
-        `from ${baseline === 0 ? 'nothing' : format(baseline)} to ${format(candidate)}`,
-        callers.length > 0 && `called by ${callers.join(' ← ')}`,
-      ],
-      ', ',
-    ),
-  }));
+  const items = functions.map(({ name: title, baseline, candidate, callers }) => {
+    const growth = `from ${baseline === 0 ? 'nothing' : format(baseline)} to ${format(candidate)}`;
+    return { title, text: callers.length > 0 ? `${growth}, called by ${callers.join(' ← ')}` : growth };
+  });
   const index = cost === 'allocations' ? ' -sample_index=alloc_space' : '';
   return [
     paragraph(`${repeated} ${items.length > 0 ? `By ${name}${per}, these grew most:` : 'No function stands out.'}`),

@@ -1,57 +1,37 @@
 /** A gate, and the self-test that counts its false alarms. */
+import { excessOf } from '../../judge/gate/decide.ts';
+import { metricOf } from '../../judge/gate/metrics.ts';
+import { nextSteps } from '../../judge/gate/next-step.ts';
 import type { GateDocument, MetricResult } from '../../results/gate.ts';
-import { countOf, formatMs, formatSeconds, formatShare } from '../../results/run/index.ts';
-import {
-  answer,
-  type Blocks,
-  type Cell,
-  chart,
-  detail,
-  folded,
-  inShort,
-  line,
-  itemOf,
-  list,
-  MARKS,
-  section,
-  table,
-} from '../blocks.ts';
+import { countOf, formatMs, formatSeconds, formatShare, holdsForText } from '../../results/run/index.ts';
+import { answer, chart, detail, folded, inShort, line, itemOf, list, MARKS, section, table } from '../blocks.ts';
+import type { AnswerBlock, Blocks, Cell, CheckRow, Item, Mark } from '../blocks.ts';
 import { type Change, changesChart } from '../charts/changes.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
-import {
-  figuresOf,
-  gateSummary,
-  hasFigures,
-  intervalText,
-  isCoverage,
-  limitText,
-  markOf,
-  nameOf,
-  PAIRED,
-  worstMetricsFirst,
-} from './gate-summary.ts';
-import { changeText } from '../wording/gate.ts';
+import { changeText, nextStepText, shownMetric } from '../wording/gate.ts';
 import { acceptSection, whereSection } from './gate-cause.ts';
 import { ifKnown, joined, labelsOf, runAgain } from './parts.ts';
 import { snapshotTable } from './snapshot.ts';
 
+/** If fewer metrics are in doubt and none failed, those that came closest to their limit fill the rows. */
+const ROWS = { minimum: 3, maximum: 8 };
+
+const PAIRED =
+  'A change is the typical one within a pair. The values are the medians of each side, which can come from different pairs.';
+
+/** The worst first. */
+const ORDER: readonly Mark[] = ['fail', 'inconclusive', 'warning', 'pass'];
+
 export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions = {}): Blocks {
   const { partial, startedAt, environment } = gate;
   const pairs = 'pairCount' in gate ? gate.pairCount : gate.pairs.length;
-  const side = ({ target, version, tls, linkRttMs }: GateDocument['baseline']): string => {
-    const known = joined(
-      [version !== target && version, tls && 'TLS', linkRttMs !== undefined && `links of ${formatMs(linkRttMs)}`],
-      ', ',
-    );
-    return joined([target, known && `(${known})`], ' ');
-  };
-  const about = `${side(gate.candidate)} against ${side(gate.baseline)}: ${countOf(pairs, 'pair')} in ${formatSeconds(Math.round(gate.durationS))}`;
+  const about = `${sideText(gate.candidate)} against ${sideText(gate.baseline)}: ${countOf(pairs, 'pair')} in ${formatSeconds(Math.round(gate.durationS))}`;
   const summed = answer({ subject: 'Gate', ...gateSummary(gate), namesVerdict: true, partial, about, startedAt });
   const head = [summed, whereSection(gate), acceptSection(gate)];
   if (summary) return head;
   const results = worstMetricsFirst(gate.results).filter(hasFigures);
   const columns = ['Metric', 'Change', '95% interval', 'Baseline', 'Candidate', 'Limit', 'Smallest detectable change'];
-  const rows = results.map(rowOf);
+  const rows = results.map(tableRow);
   const data = { columns, rows: rows.map((row) => row.map((cell) => itemOf(cell).text)) };
   const note = `${PAIRED} The smallest detectable change is found in nine of ten gates on this machine.`;
   const all = table({ columns, rows, note });
@@ -71,6 +51,12 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   ];
 }
 
+function sideText({ target, version, tls, linkRttMs }: GateDocument['baseline']): string {
+  const links = ifKnown(linkRttMs, (ms) => `links of ${formatMs(ms)}`);
+  const known = joined([version !== target && version, tls && 'TLS', links], ', ');
+  return joined([target, known && `(${known})`], ' ');
+}
+
 export function describeSelfTest(test: ResultOf<'gate-self-test'>): Blocks {
   const { verdict, gates, fail, pass, inconclusive, documents } = test;
   const text = `${gates} gates of equal sides: ${fail} false alarms, ${pass} passed, ${inconclusive} inconclusive`;
@@ -81,7 +67,7 @@ export function describeSelfTest(test: ResultOf<'gate-self-test'>): Blocks {
   ];
 }
 
-function rowOf(result: MetricResult): Cell[] {
+function tableRow(result: MetricResult): Cell[] {
   const { ratio, couldHaveSeen } = result;
   const seen = ifKnown(couldHaveSeen, (share) => (share > 1 ? 'over 100%' : formatShare(share))) ?? 'too noisy';
   return [
@@ -99,4 +85,108 @@ function changeOf(result: MetricResult): Change[] {
   const { verdict, ratio, interval, couldHaveSeen } = result;
   if (!ratio || couldHaveSeen === undefined || !interval?.every((bound) => bound > 0 && bound < Infinity)) return [];
   return [{ label: `${MARKS[verdict].sign} ${nameOf(result)}: ${changeText(ratio)}`, verdict, ratio, interval }];
+}
+
+/** A gate at a glance: the answer, the metrics that are worse or undecided, and the next step. */
+function gateSummary(gate: ResultOf<'gate'>): Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'notes' | 'next'> {
+  const deciding = gate.results.filter(({ action, verdict }) => action === 'fail' && verdict === gate.verdict);
+  const problem = gate.verdict === 'pass' ? undefined : deciding.find(isProblem);
+  const text = problem?.text ?? headline(gate, deciding);
+  const measured = worstMetricsFirst(gate.results).filter(hasFigures);
+  const open = measured.filter(({ verdict }) => verdict !== 'pass').length;
+  const least = gate.verdict === 'fail' ? 0 : ROWS.minimum;
+  const shown = measured.slice(0, Math.min(ROWS.maximum, Math.max(least, open)));
+  const rest = measured.slice(shown.length);
+  const restRows = ORDER.flatMap((mark) => {
+    const { length } = rest.filter((one) => markOf(one) === mark);
+    return length === 0 ? [] : { mark, name: countOf(length, 'more metric'), value: '', limit: '' };
+  });
+  const remarks = [
+    gate.disk.verdict !== 'pass' && gate.disk.text,
+    holdsForText(gate.cluster),
+    shown.some(mediansDiffer) && PAIRED,
+    // The list of what was covered is long, and stands in the details.
+    ...gate.notes.filter((note) => !isCoverage(note)),
+  ];
+  const problems = gate.results.filter((one) => isProblem(one) && one !== problem);
+  const notes: Item[] = [
+    ...problems.map((one) => ({ mark: one.verdict, text: one.text })),
+    ...remarks.flatMap((remark) => (remark ? { text: remark } : [])),
+  ];
+  const checks = [...shown.map(checkRow), ...restRows];
+  return { verdict: gate.verdict, text, checks, notes, next: nextSteps(gate).map(nextStepText) };
+}
+
+function isCoverage(note: string): boolean {
+  return note.startsWith('Covered: ');
+}
+
+/** Its figures do not show what is wrong. */
+function isProblem({ metric, obstacle }: MetricResult): boolean {
+  return metric === 'candidate' || obstacle !== undefined;
+}
+
+function hasFigures({ baseline, candidate }: MetricResult): boolean {
+  return baseline !== undefined && candidate !== undefined;
+}
+
+function headline({ verdict, results }: ResultOf<'gate'>, deciding: readonly MetricResult[]): string {
+  if (verdict === 'pass') {
+    const hasWarning = results.some((result) => result.verdict === 'fail');
+    return `The candidate is not worse than the baseline${hasWarning ? ', except in what only warns' : ''}.`;
+  }
+  if (deciding.length === 0) return 'No metric that can fail the gate was measured.';
+  return `The candidate ${verdict === 'fail' ? 'is worse' : 'may be worse'} than the baseline.`;
+}
+
+/** A metric that only warns decides nothing, whether it is worse or undecided. */
+function markOf({ verdict, action }: MetricResult): Mark {
+  return verdict !== 'pass' && action === 'warn' ? 'warning' : verdict;
+}
+
+/** By their mark, and then by how much of its limit the change is. */
+function worstMetricsFirst(results: readonly MetricResult[]): MetricResult[] {
+  return results.toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)) || excessOf(b) - excessOf(a));
+}
+
+function nameOf({ metric, verdict, member }: MetricResult): string {
+  return metricOf(metric).name + (member === undefined || verdict === 'pass' ? '' : ` (${member})`);
+}
+
+function figuresOf({ metric, baseline = 0, candidate = 0 }: MetricResult): [string, string] {
+  const { format } = shownMetric(metric);
+  return [format(baseline), format(candidate)];
+}
+
+/** Assumed: a reader who divides the two values notices five percent. */
+function mediansDiffer({ baseline = 0, candidate = 0, ratio }: MetricResult): boolean {
+  return ratio !== undefined && Math.abs(candidate / baseline / ratio - 1) > 0.05;
+}
+
+/** It has the direction, and the reason why a large change can pass. `space` can keep its first words on one line. */
+export function limitText({ metric, smallestEffect, acceptedUntil }: MetricResult, space = ' '): string | undefined {
+  if (smallestEffect === undefined) return undefined;
+  const { better, limitMs } = metricOf(metric);
+  const limit =
+    better === 'lower' ? ['above', `+${formatShare(smallestEffect)}`] : ['below', changeText(1 / (1 + smallestEffect))];
+  const floor = ifKnown(limitMs, (ms) => `and ${formatMs(ms)}`);
+  return joined([['worse', ...limit].join(space), floor, acceptedUntil && `(accepted until ${acceptedUntil})`], ' ');
+}
+
+/** With too few pairs it is not reliable. */
+function intervalText({ interval, couldHaveSeen }: MetricResult): string | undefined {
+  if (couldHaveSeen === undefined || interval === undefined) return undefined;
+  const [low, high] = interval.map((ratio) =>
+    changeText(Math.abs(ratio - 1) < 0.1 ? ratio : Math.round(100 * ratio) / 100),
+  );
+  return `${low!.replace('%', '')} to ${high!}`;
+}
+
+function checkRow(result: MetricResult): CheckRow {
+  return {
+    mark: markOf(result),
+    name: nameOf(result),
+    value: joined([ifKnown(result.ratio, changeText), ifKnown(intervalText(result), (range) => `(${range})`)], ' '),
+    limit: joined([figuresOf(result).join('\u00a0→\u00a0'), limitText(result, '\u00a0')], ', '),
+  };
 }

@@ -10,6 +10,7 @@ import {
   type Fact,
   folded,
   inShort,
+  type Item,
   list,
   MARKS,
   paragraph,
@@ -98,16 +99,11 @@ function takeText(plan: Plan, { name, verdict, title, text, pricePerMonth: price
 export function shownDisks(plan: Plan): Offer[] {
   const { disks } = plan.target ?? plan;
   const chosen = chosenIn(plan);
-  const others = disks.filter(
-    (disk) =>
-      disk !== chosen &&
-      (disks.length <= MOST_DISKS ||
-        (disk.meetsOrder && disk.pricePerMonth !== null && disk.pricePerMonth !== chosen?.pricePerMonth)),
-  );
-  others.sort(
-    (a, b) =>
-      Number(b.meetsOrder) - Number(a.meetsOrder) || (a.pricePerMonth ?? Infinity) - (b.pricePerMonth ?? Infinity) || 0,
-  );
+  const isAlternative = ({ meetsOrder, pricePerMonth: price }: Offer): boolean =>
+    meetsOrder && price !== null && price !== chosen?.pricePerMonth;
+  const others = disks.filter((disk) => disk !== chosen && (disks.length <= MOST_DISKS || isAlternative(disk)));
+  const price = ({ pricePerMonth }: Offer): number => pricePerMonth ?? Number.MAX_VALUE;
+  others.sort((a, b) => Number(b.meetsOrder) - Number(a.meetsOrder) || price(a) - price(b));
   return [...(chosen ? [chosen] : []), ...others].slice(0, MOST_DISKS);
 }
 
@@ -116,14 +112,10 @@ export function diskChoice(plan: Plan): Blocks {
   const chosen = chosenIn(plan);
   const shown = shownDisks(plan);
   const rest = disks.filter((disk) => !shown.includes(disk));
-  const reasons = (some: readonly Offer[]): Blocks =>
-    list(
-      some.map((disk) => ({
-        mark: disk.verdict,
-        title: `${disk.name}:`,
-        text: joined([`${disk.text}.`, chosen && whenItPays(disk, chosen, plan)], ' '),
-      })),
-    );
+  const reason = (disk: Offer): Item => {
+    const text = joined([`${disk.text}.`, chosen && whenItPays(disk, chosen, plan)], ' ');
+    return { mark: disk.verdict, title: `${disk.name}:`, text };
+  };
   const groups = (['pass', 'inconclusive', 'fail'] as const).flatMap((mark) => {
     const names = rest.filter(({ verdict }) => verdict === mark).map(({ name }) => name);
     return names.length === 0 ? [] : { mark, text: names.join(', ') };
@@ -131,12 +123,12 @@ export function diskChoice(plan: Plan): Blocks {
   return section(
     'Which disk',
     table(disksTable(shown, plan)),
-    reasons(disks.length > 1 ? shown.filter((disk) => disk !== chosen) : []),
+    disks.length > 1 && list(shown.filter((disk) => disk !== chosen).map(reason)),
     rest.length > 0 && [
       inShort(paragraph('Other disks; name yours with --disk:'), list(groups)),
       folded(`${countOf(rest.length, 'other disk')}; name yours with --disk`, [
         table(disksTable(rest, plan)),
-        reasons(rest),
+        list(rest.map(reason)),
       ]),
     ],
   );
@@ -169,14 +161,9 @@ function disksTable(disks: readonly Offer[], plan: Plan): DataTable {
 function whenItPays(other: Offer, chosen: Offer, plan: Plan): string | undefined {
   const more = (other.pricePerMonth ?? NaN) - (chosen.pricePerMonth ?? NaN);
   if (!(more > 0) || !other.meetsOrder || other.verdict === 'fail') return undefined;
-  const gains = joined(
-    [
-      other.syncP99Ms < chosen.syncP99Ms ? `if your ${chosen.name} volume fails the probe` : undefined,
-      (other.durabilityPercent ?? 0) > (chosen.durabilityPercent ?? 100)
-        ? `if each volume must have a durability of ${other.durabilityPercent}% a year instead of ${chosen.durabilityPercent}%`
-        : undefined,
-    ],
-    ', or ',
-  );
+  const [mine, theirs] = [chosen.durabilityPercent ?? 100, other.durabilityPercent ?? 0];
+  const faster = other.syncP99Ms < chosen.syncP99Ms && `if your ${chosen.name} volume fails the probe`;
+  const safer = theirs > mine && `if each volume must have a durability of ${theirs}% a year instead of ${mine}%`;
+  const gains = joined([faster, safer], ', or ');
   return `It costs ${money(more, plan)} more a month, ${gains === '' ? 'for no known gain' : `which pays only ${gains}`}.`;
 }

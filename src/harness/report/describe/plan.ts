@@ -40,21 +40,18 @@ import { machineFact, needsInFull, settingsFact, settingsToPaste, volumeCheck } 
 import { stepsTable, volumeTable, whatMoneyBuys } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
 
+const SUBJECT = 'Capacity plan';
+
 export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions): Blocks {
   if (!Object.hasOwn(plan, 'order')) return describeWithoutOrder(plan);
-  const decided = { subject: 'Capacity plan', ...decision(plan) };
+  const decided = { subject: SUBJECT, ...decision(plan) };
   const warnings = list(plan.warnings.map((text) => ({ mark: 'warning', text })));
+  const [cluster, database] = [['Cluster', clusterInShort(plan)] as const, databaseInShort(plan)];
   if (summary) {
     return [
       answer({ ...decided, second: decided.verdict === 'pass' ? undefined : decided.second, figures: [] }),
       table(volumeTable(plan)),
-      facts([
-        ['Cluster', clusterInShort(plan)],
-        ['Database', databaseInShort(plan)],
-        disksFact(plan),
-        machineFact(plan),
-        settingsFact(plan),
-      ]),
+      facts([cluster, ['Database', database], disksFact(plan), machineFact(plan), settingsFact(plan)]),
       // One screen has no room for both.
       plan.warnings.length > 0 ? warnings : stepsTable(plan),
       volumeCheck(plan),
@@ -63,12 +60,7 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   const about = joined([plan.source, countOf(plan.members, 'member'), `planned on ${plan.horizon.from}`]);
   return [
     answer({ ...decided, about, next: [holdsForText(plannedCluster(plan)) ?? []].flat() }),
-    inMarkdown(
-      facts([
-        ['Cluster', clusterInShort(plan)],
-        ['Database of etcd', databaseInShort(plan)],
-      ]),
-    ),
+    inMarkdown(facts([cluster, ['Database of etcd', database]])),
     warnings,
     paragraph(paceText(plan)),
     needsInFull(plan),
@@ -105,24 +97,15 @@ function clusterInShort(plan: Plan): string {
   const today = plan.target && clusterText({ nodes: plan.nodes, pods: Math.round(plan.pods) });
   const write =
     leastWriteMs && `a round trip of ${formatMs(peerRttMs)}, so a write takes at least ${formatMs(leastWriteMs)}`;
-  return joined(
-    [
-      plan.profile,
-      joined([clusterText({ ...size, parameters }), today && `(today ${today})`], ' '),
-      countOf(plan.members, 'member'),
-      write || undefined,
-    ],
-    ', ',
-  );
+  const stated = joined([clusterText({ ...size, parameters }), today && `(today ${today})`], ' ');
+  return joined([plan.profile, stated, countOf(plan.members, 'member'), write || undefined], ', ');
 }
 
 function databaseInShort(plan: Plan): string {
   const { databaseBytes, order } = plan.target ?? plan;
   const later = `${formatBytes(order.databaseBytes.value)} in ${plan.horizon.until.slice(0, 7)} at ${formatShare(plan.growthPerMonth)} growth a month`;
-  return joined(
-    [`about ${formatBytes(databaseBytes.value)}`, order.databaseBytes.value > databaseBytes.value && later],
-    ', ',
-  );
+  const today = `about ${formatBytes(databaseBytes.value)}`;
+  return order.databaseBytes.value > databaseBytes.value ? `${today}, ${later}` : today;
 }
 
 /** Plans of earlier releases have only what a member uses. */
@@ -130,12 +113,7 @@ function describeWithoutOrder(plan: ResultOf<'plan'>): Blocks {
   const { disks, quotaBytes, diskSizeBytes, machineMemoryBytes } = plan.target ?? plan;
   const text = `It planned a quota of ${formatBytes(quotaBytes.value)}, a disk of ${formatBytes(diskSizeBytes)} and ${formatBytes(machineMemoryBytes)} of memory, without room for bursts or growth: plan again before you order.`;
   return [
-    answer({
-      subject: 'Capacity plan',
-      text: planHeadline(plan),
-      second: { mark: 'warning', text },
-      about: plan.source,
-    }),
+    answer({ subject: SUBJECT, text: planHeadline(plan), second: { mark: 'warning', text }, about: plan.source }),
     reasonList(disks.map((disk) => ({ verdict: disk.verdict, text: `${disk.name}: ${disk.text}` }))),
     contents(plan),
     section('What a member uses', allFigures(plan)),
@@ -177,14 +155,13 @@ function sourcesOf(plan: Plan): Blocks {
   const ofPrices = disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
   const { provider } = (plan.target ?? plan).order.machine ?? {};
   const ofMachines = [(provider && PROVIDERS[provider].source) ?? []].flat();
-  return list(
-    [...new Set([...ofPrices, ...ofMachines, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE])].map(
-      (source) => {
-        const [, text = source, href] = /^(.*): (https?:\/\/\S+)$/.exec(source) ?? [];
-        return { text, href };
-      },
-    ),
-  );
+  const all = new Set([...ofPrices, ...ofMachines, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE]);
+  return list([...all].map(linked));
+}
+
+function linked(source: string): Item {
+  const [, text = source, href] = /^(.*): (https?:\/\/\S+)$/.exec(source) ?? [];
+  return { text, href };
 }
 
 function maintenanceText(plan: Plan): string {
