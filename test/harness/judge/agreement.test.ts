@@ -6,14 +6,8 @@ import { fleetDocument } from '../../../src/harness/fleet/document.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
 import { verdictOf } from '../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
-import {
-  adviceForAll,
-  decisionOf,
-  judgementOf,
-  judgeRun,
-  reAdvise,
-  withPeers,
-} from '../../../src/harness/judge/index.ts';
+import { adviceForAll, decisionOf, judgementOf, judgeRun, reAdvise } from '../../../src/harness/judge/index.ts';
+import { withPeers } from '../../../src/harness/report/wording/settings.ts';
 import { readLiveEtcd } from '../../../src/harness/probe/live-etcd.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';

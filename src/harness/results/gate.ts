@@ -1,19 +1,8 @@
 /** The results of `gate` and `compare`, and their history, as they are stored. */
 import { z } from 'zod';
-import { StatedClusterSchema } from '../../results/run/cluster.ts';
-import {
-  documentOf,
-  fields,
-  flag,
-  listOf,
-  MEASUREMENT,
-  number,
-  object,
-  text,
-  texts,
-  verdict,
-} from '../../results/run/fields.ts';
-import { SnapshotSchema } from '../../results/run/run.ts';
+import { StatedClusterSchema } from './run/cluster.ts';
+import { documentOf, fields, flag, listOf, MEASUREMENT, number, object, text, texts, verdict } from './run/fields.ts';
+import { SnapshotSchema } from './run/run.ts';
 
 export const SIDES = ['baseline', 'candidate'] as const;
 export type Side = (typeof SIDES)[number];
