@@ -15,6 +15,7 @@ import {
 import type { Probe, Run } from './results/run/index.ts';
 import { combined } from './store/bundles.ts';
 import { writeAssessmentDirectory, writeRunDirectory } from './store/run-directory.ts';
+import { upgraded } from './store/upgrade.ts';
 import type {
   AssessOptions,
   ClusterOptions,
@@ -100,7 +101,7 @@ export async function render(
   format: Format | SettingFormat,
   options?: RenderOptions,
 ): Promise<string> {
-  const one = Array.isArray(result) ? combined(result) : (result as Result);
+  const one = Array.isArray(result) ? combined(result.map(upgraded)) : upgraded(result as Result);
   const settings = SETTING_FORMATS.find((name) => name === format);
   if (settings === undefined) return renderOne(one, format as Format, options);
   if (one.kind !== 'plan') throw new UsageError(`the format ${format} is for a plan: use text, markdown or html`);

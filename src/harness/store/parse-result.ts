@@ -4,10 +4,11 @@ import { UsageError } from '../../common/base/errors.ts';
 import { PlanWithoutOrderSchema } from '../capacity/document.ts';
 import type { Result } from '../report/index.ts';
 import { RESULT_SCHEMAS } from '../report/result.ts';
-import { parseProbe, parseRun } from '../results/run/index.ts';
+import { parseProbe, parseRun, type Probe } from '../results/run/index.ts';
 import { parseDocument } from '../results/run/parse.ts';
 import { object, text } from '../results/run/fields.ts';
 import { ParametersSchema } from '../workload/index.ts';
+import { upgraded } from './upgrade.ts';
 
 const SCHEMAS: Readonly<Record<Result['kind'], z.ZodType>> = {
   ...RESULT_SCHEMAS,
@@ -21,6 +22,15 @@ const SCHEMAS: Readonly<Record<Result['kind'], z.ZodType>> = {
 
 /** `name` stands for the text in errors, which are those of `parseRun`. */
 export function parseResult(json: string, name: string): Result {
+  return upgraded(asStored(json, name));
+}
+
+/** As `parseResult`, where only a probe will do. */
+export function parseStoredProbe(json: string, name: string): Probe {
+  return upgraded(parseProbe(json, name));
+}
+
+function asStored(json: string, name: string): Result {
   if (/^\{.*\}\n\{/.test(json)) {
     throw new UsageError(`${name} has one result on each line: save one of the lines to a file, and use that`);
   }
@@ -30,7 +40,7 @@ export function parseResult(json: string, name: string): Result {
   const { kind = 'run' } = fields;
   // A profile is printed in the form of its file, which has no kind.
   if (!('kind' in fields) && 'description' in fields && 'phases' in fields) {
-    return parseResult(JSON.stringify({ ...fields, kind: 'profile' }), name);
+    return asStored(JSON.stringify({ ...fields, kind: 'profile' }), name);
   }
   if (kind === 'run') return parseRun(json, name);
   if (kind === 'probe') return parseProbe(json, name);

@@ -5,6 +5,7 @@ import { errorMessage } from '../../common/base/errors.ts';
 import { historyKey } from '../probe/index.ts';
 import { parseProbe, serializeProbe, type Probe } from '../results/run/index.ts';
 import { writeNewFile } from './new-file.ts';
+import { parseStoredProbe } from './parse-result.ts';
 import { partialWriter } from './partial.ts';
 import { PROBE_FILE, readResultText } from './read-result.ts';
 
@@ -24,7 +25,7 @@ export async function historyWith(
     const file = join(directory, name);
     if (own.includes(file)) continue;
     try {
-      const probe = parseProbe(await readResultText(file), file);
+      const probe = parseStoredProbe(await readResultText(file), file);
       if (keys.has(historyKey(probe))) earlier.push(probe);
     } catch (error) {
       warn(`left out of the history: ${errorMessage(error)}`);

@@ -7,10 +7,10 @@ import { errorCode, OperationError, UsageError } from '../../common/base/errors.
 import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, assertJsonWithinLimits } from '../../common/platform/user-file.ts';
 import type { Result } from '../report/index.ts';
-import { parseProbe, type Run } from '../results/run/index.ts';
+import type { Run } from '../results/run/index.ts';
 import { assessmentOf, probesOf, runsIn } from './bundles.ts';
 import { reason } from './new-file.ts';
-import { parseResult } from './parse-result.ts';
+import { parseResult, parseStoredProbe } from './parse-result.ts';
 
 export const PROBE_FILE = /^probe-.*\.json$/;
 const RUN_DIRECTORY = /^\d{4}-[\d-]+T[\d-]+Z-[^.]*$/;
@@ -29,7 +29,7 @@ export async function readResult(path: string): Promise<Result> {
   if (files.length === 0) {
     throw new UsageError(`${path} holds no run: use the folder that run, assess or probe --history has printed`);
   }
-  return probesOf(await Promise.all(files.map(async (file) => parseProbe(await readResultText(file), file))));
+  return probesOf(await Promise.all(files.map(async (file) => parseStoredProbe(await readResultText(file), file))));
 }
 
 /** As `readResult`, for a result with exactly one Run. */

@@ -27,6 +27,7 @@ import {
 } from '../../fleet/index.ts';
 import { DISTRIBUTION_IDS, DISTRIBUTIONS } from '../../host/distributions.ts';
 import { environmentOf } from '../../host/environment.ts';
+import { upgradedHost } from '../../store/upgrade.ts';
 import { sweep, vacate } from '../../host/own-folder.ts';
 import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
 import { render } from '../../report/index.ts';
@@ -198,7 +199,7 @@ export const fleetCommand = defineCommand({
       return await measureAndPrint(args, context, startedAt, async (environment, limits) => {
         const plan = { probe, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
         const measurement = await probeFleet(agents, plan, environment);
-        return fleetDocument({ ...measurement, hosts: [...measurement.hosts, ...failed] }, limits);
+        return fleetDocument({ ...measurement, hosts: [...measurement.hosts.map(upgradedHost), ...failed] }, limits);
       });
     } finally {
       await close();
@@ -230,7 +231,7 @@ async function qualifyClasses(given: FleetArguments, context: CommandContext): P
   const startedAt = new Date(context.clock.wallMs()).toISOString();
   return measureAndPrint(args, context, startedAt, async (environment, limits) => {
     const classes = await probeClasses(claims, probe, environment);
-    return classesDocument(classes, claims.volumeBytes, limits);
+    return classesDocument(classes.map(upgradedHost), claims.volumeBytes, limits);
   });
 }
 

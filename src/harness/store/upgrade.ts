@@ -1,0 +1,50 @@
+/**
+ * Results of earlier releases get today's shape when they are read, so that rules and reports know no other. An upgrade only adds fields
+ * and appends to lists, because `report --json` must give back every stored value. It leaves a result of today as it is.
+ */
+import type { MeasuredHost } from '../fleet/document.ts';
+import type { Result } from '../report/index.ts';
+import type { Probe, Run } from '../results/run/index.ts';
+import { upgradedProbe } from './upgrade-probe.ts';
+import { upgradedRun } from './upgrade-run.ts';
+
+export function upgraded<Stored extends Result>(result: Stored): Stored;
+export function upgraded(result: Result): Result {
+  switch (result.kind) {
+    case 'run':
+      return runWithProbe(result);
+    case 'runs':
+      return { ...result, runs: result.runs.map(runWithProbe) };
+    case 'assessment':
+      return { ...withDisk(result), runs: result.runs.map(runWithProbe) };
+    case 'disk-comparison':
+      return { ...result, disks: result.disks.map((one) => ({ ...one, run: runWithProbe(one.run) })) };
+    case 'probe':
+      return withHistory(upgradedProbe(result));
+    case 'probes':
+      return { ...withHistory(result), probes: result.probes.map(upgradedProbe) };
+    case 'fleet':
+      return { ...result, hosts: result.hosts.map(upgradedHost) };
+    default:
+      return result;
+  }
+}
+
+/** Also for a probe that has just been made: the image or the program of a host can be of another release. */
+export function upgradedHost<Host extends MeasuredHost>(host: Host): Host {
+  return host.probe === undefined ? host : { ...host, probe: upgradedProbe(host.probe) };
+}
+
+function runWithProbe(run: Run): Run {
+  return upgradedRun(withDisk(run));
+}
+
+function withDisk<Holder extends { readonly disk?: Probe | undefined }>(holder: Holder): Holder {
+  return holder.disk === undefined ? holder : { ...holder, disk: upgradedProbe(holder.disk) };
+}
+
+function withHistory<Holder extends { readonly kind: string; readonly history?: readonly Probe[] | undefined }>(
+  holder: Holder,
+): Holder {
+  return holder.history === undefined ? holder : { ...holder, history: holder.history.map(upgradedProbe) };
+}
