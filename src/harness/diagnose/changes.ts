@@ -1,7 +1,73 @@
-/** What a member's metrics show between two readings, as a timeline holds it. */
+/** What a member shows between two readings, as a timeline holds it. */
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
+import { alarmsIn } from '../cluster/members.ts';
 import { changeBetween, type Reading } from '../cluster/metrics/readings.ts';
+import { type KernelCounters, processGrowth } from '../host/processes.ts';
 import type { MemberSample } from '../results/diagnosis/timeline.ts';
+import { formatMs } from '../results/run/index.ts';
+
+type ToSample = (reading: Reading, t: number) => MemberSample;
+
+/** For the readings of one member, in their order. Metrics, status and kernel each count from the last reading that had them. */
+export function liveSamples(metricsUrl: string, kernelAtStart: KernelCounters | undefined): ToSample {
+  let withMetrics: Reading | undefined;
+  let leader: bigint | undefined;
+  let [kernelBefore, lastT] = [kernelAtStart, 0];
+  return (reading, t) => {
+    const {
+      member,
+      answers: { answerMs = 0, pingMs = 0, readMs = 0 } = {},
+      status,
+      kernel,
+      metricsError,
+      silentMs,
+    } = reading;
+    const when = { member, t, seconds: t - lastT };
+    lastT = t;
+    if (silentMs !== undefined)
+      return { ...when, answerMs: null, silentMs, error: `no answer for ${formatMs(silentMs)}` };
+    if (metricsError !== undefined && status === undefined) return { ...when, answerMs: null, error: metricsError };
+    const leaderBefore = leader;
+    const process = kernel && kernelBefore && processBetween(kernelBefore, kernel);
+    [leader, kernelBefore] = [status?.leader || leader, kernel];
+    const answered = {
+      ...when,
+      statusMs: pingMs,
+      readMs,
+      ...(status && alarmsIn(status.errors)),
+      ...definedOf({ process }),
+    };
+    if (metricsError === undefined || status === undefined) {
+      // The first answer has no changes yet, but a pause can delay it too.
+      const changes = sampleBetween(withMetrics ?? reading, reading);
+      withMetrics = reading;
+      return { ...answered, answerMs, ...changes };
+    }
+    return {
+      ...answered,
+      answerMs: pingMs,
+      metricsError: `${metricsUrl}: ${metricsError}`,
+      isLeader: status.leader === status.header?.memberId,
+      leaderChanges: leader === (leaderBefore ?? leader) ? 0 : 1,
+      appliedIndex: status.raftAppliedIndex,
+      databaseBytes: status.dbSize,
+      inUseBytes: status.dbSizeInUse,
+    };
+  };
+}
+
+function processBetween(before: KernelCounters, after: KernelCounters): NonNullable<MemberSample['process']> {
+  const { cpuMs, waitedS, waits, throttledS, writtenBytes, majorFaults } = processGrowth(before, after);
+  // The kernel rounds the times of the machine and of each process to ticks, so their difference can fall.
+  const growth = (name: 'stoppedS' | 'stolenS' | 'otherProgramsS'): number => Math.max(0, after[name] - before[name]);
+  return {
+    isStopped: after.isStopped,
+    stoppedS: growth('stoppedS'),
+    stolenS: growth('stolenS'),
+    otherProgramsS: growth('otherProgramsS'),
+    ...definedOf({ ranS: cpuMs && cpuMs / 1_000, waitedS, waits, throttledS, writtenBytes, majorFaults }),
+  };
+}
 
 export function sampleBetween(before: Reading, after: Reading): Omit<MemberSample, 'member' | 't' | 'answerMs'> {
   const change = changeBetween(before, after);

@@ -1,9 +1,8 @@
-/** What the kernel of this machine reports about its disks, its load and the members that run here. */
+/** What the kernel of this machine reports about its disks and its load. */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 import { countersBetween, diskCounters, otherWriters, processWrites, type Tree } from './index.ts';
-import { isStopped, processCounters, processGrowth } from './processes.ts';
-import type { MachineSample, MemberSample } from '../results/diagnosis/timeline.ts';
+import type { MachineSample } from '../results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { shareOfTime } from '../results/stats/index.ts';
 
@@ -88,17 +87,4 @@ function pressure(tree: Tree): { cpu?: number; io?: number; memory?: number } {
     return text === undefined ? undefined : Number(text);
   };
   return definedOf({ cpu: total('cpu'), io: total('io'), memory: total('memory') });
-}
-
-/** Returns what the kernel reports about a member of this machine since the call before. */
-export function processWatch(tree: Tree, { local }: MemberInfo): () => MemberSample['process'] {
-  if (local === undefined) return () => undefined;
-  const { pid } = local;
-  let before = processCounters(tree, pid);
-  return () => {
-    const after = processCounters(tree, pid);
-    const growth = processGrowth(before, after);
-    before = after;
-    return { isStopped: isStopped(tree, pid), ...growth };
-  };
 }

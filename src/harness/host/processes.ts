@@ -87,7 +87,7 @@ function childPids(tree: Tree, pid: number): number[] {
 }
 
 /** Returns a counter of the CPU seconds that this machine gives to programs other than `ownPids` and their descendants. */
-export function otherProgramsCpu(tree: Tree, ownPids: () => readonly number[]): () => number {
+function otherProgramsCpu(tree: Tree, ownPids: () => readonly number[]): () => number {
   // The time of a process that has ended stays in the total of the machine.
   const ownS = new Map<number, number>();
   const read = (pid: number): void => {
@@ -126,27 +126,28 @@ interface Member {
   readonly pid?: number | undefined;
 }
 
-/** Counters of CPU time denied to a member: while it was stopped, and while its threads waited for a CPU. */
-export interface DeniedCpu extends Pick<ProcessCounters, 'waits' | 'throttledS' | 'cpuMs' | 'majorFaults'> {
-  /** By a signal, or with its machine. `stolenSeconds` is the part of the latter. */
-  readonly stoppedSeconds: number;
-  readonly stolenSeconds?: number;
+/** All that the kernel has counted for a member of this machine. Only the growth of a counter means something. */
+export interface KernelCounters extends ProcessCounters, Partial<ProcessFigures> {
+  readonly isStopped: boolean;
+  /** By a signal or a debugger. */
+  readonly stoppedS: number;
+  /** With its machine, by the hypervisor. */
+  readonly stolenS: number;
   /** The CPU time of all programs of this machine but etcdmark and the members. */
-  readonly otherCpuSeconds?: number;
-  readonly runQueueSeconds: number;
+  readonly otherProgramsS: number;
 }
 
-interface DeniedCpuWatch {
-  /** Undefined for a member that runs elsewhere or has exited. */
-  of(member: Member): DeniedCpu | undefined;
+interface KernelWatch {
+  /** Undefined for a member without a process on this machine. */
+  read(member: Member): KernelCounters | undefined;
   stop(): void;
 }
 
-/** Measures how long members of this machine were denied CPU time: stopped, alone or with their machine, or waiting for a CPU. */
-export function watchDeniedCpu(members: readonly Member[], clock: Clock, counted: CountedThreads): DeniedCpuWatch {
+/** The kernel does not count how long a process was stopped, so this looks at the members many times a second. */
+export function watchKernel(members: readonly Member[], clock: Clock, counted: CountedThreads): KernelWatch {
   const tree = hostTree();
   const stoppedMs = new Map(members.map(({ name }) => [name, 0]));
-  const otherCpuSeconds = otherProgramsCpu(tree, () => [process.pid, ...members.flatMap(({ pid }) => pid ?? [])]);
+  const otherProgramsS = otherProgramsCpu(tree, () => [process.pid, ...members.flatMap(({ pid }) => pid ?? [])]);
   let lastMs = clock.nowMs();
   let timer = clock.after(STOP_CHECK_MS, check);
   function check(): void {
@@ -158,17 +159,15 @@ export function watchDeniedCpu(members: readonly Member[], clock: Clock, counted
     timer = clock.after(STOP_CHECK_MS, check);
   }
   return {
-    of: ({ name, pid }) => {
-      const counters = pid === undefined ? {} : processCounters(tree, pid, counted);
-      const { waitedS, waits, throttledS, cpuMs, majorFaults } = counters;
-      if (waitedS === undefined) return undefined;
-      const stolenS = stolenSeconds(tree);
+    read: ({ name, pid }) => {
+      if (pid === undefined) return undefined;
       return {
-        stoppedSeconds: stoppedMs.get(name)! / 1_000 + stolenS,
-        stolenSeconds: stolenS,
-        otherCpuSeconds: otherCpuSeconds(),
-        runQueueSeconds: waitedS,
-        ...definedOf({ waits, throttledS, cpuMs, majorFaults }),
+        ...processCounters(tree, pid, counted),
+        ...processFigures(tree, pid),
+        isStopped: isStopped(tree, pid),
+        stoppedS: stoppedMs.get(name)! / 1_000,
+        stolenS: stolenSeconds(tree),
+        otherProgramsS: otherProgramsS(),
       };
     },
     stop: () => timer.cancel(),

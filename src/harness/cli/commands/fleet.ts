@@ -27,10 +27,10 @@ import {
 } from '../../fleet/index.ts';
 import { DISTRIBUTION_IDS, DISTRIBUTIONS } from '../../host/distributions.ts';
 import { environmentOf } from '../../host/environment.ts';
-import { upgradedHost } from '../../store/upgrade.ts';
 import { sweep, vacate } from '../../host/own-folder.ts';
 import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
 import { render } from '../../report/index.ts';
+import { upgradedHost } from '../../store/upgrade.ts';
 import { commandText } from '../../tasks/context.ts';
 import {
   givenFlags,

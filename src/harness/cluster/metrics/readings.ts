@@ -1,8 +1,9 @@
 /** A member's /metrics at one instant, and what the member counted between two such readings. */
+import type { Message } from '../../../common/api/index.ts';
 import { mapDefined } from '../../../common/base/defined.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, type HistogramName, type ValueName } from './names.ts';
 import { bucketsBetween, bucketsOf, byLabel, parseMetrics, sumOf, type Metrics } from './text.ts';
-import type { DeniedCpu } from '../../host/processes.ts';
+import type { KernelCounters } from '../../host/processes.ts';
 import type { Buckets } from '../../results/run/buckets.ts';
 
 /** A metric that the member does not export is absent. */
@@ -18,7 +19,12 @@ export interface Reading extends Figures {
   readonly member: string;
   /** When the answer arrived (CLOCK_MONOTONIC). */
   readonly atMs: number;
-  readonly denied?: DeniedCpu | undefined;
+  /** Why its metrics could not be read. It then has no values. */
+  readonly metricsError?: string;
+  /** How long it had not answered when the sampling was aborted. */
+  readonly silentMs?: number;
+  readonly status?: Message<'StatusResponse'>;
+  readonly kernel?: KernelCounters;
   /** The number of its CPUs is unknown. */
   readonly isRemote?: boolean;
   /** How long it took for its metrics, for a call that it answers alone, and for a read that the leader confirms. */

@@ -64,6 +64,14 @@ export interface MemberSample {
   /** What the kernel reports about a member on this machine. */
   readonly process?: {
     readonly isStopped: boolean;
+    /** Its CPU time. */
+    readonly ranS?: number;
+    /** Time that a signal or a debugger kept it from running. */
+    readonly stoppedS?: number;
+    /** Time that the hypervisor gave to other machines, as the mean of the CPUs. It is not part of `stoppedS`. */
+    readonly stolenS?: number;
+    /** The CPU time of all programs of this machine but etcdmark and the members. */
+    readonly otherProgramsS?: number;
     /** Time that its threads waited for a CPU; several can wait at once. */
     readonly waitedS?: number;
     readonly waits?: number;

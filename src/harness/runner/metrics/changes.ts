@@ -73,23 +73,26 @@ export function sampleBetween(
 
 /** Empty if unknown, for example because the member was restarted in between. */
 function deniedCpu(before: Reading, after: Reading): Record<string, number> {
-  const [then, now, seconds] = [before.denied, after.denied, (after.atMs - before.atMs) / 1_000];
-  if (then === undefined || now === undefined || now.runQueueSeconds < then.runQueueSeconds || seconds <= 0) return {};
-  const growth = (name: keyof typeof now): number => Math.max(0, (now[name] ?? 0) - (then[name] ?? 0));
-  const [ranS, queuedS] = [growth('cpuMs') / 1_000, growth('runQueueSeconds')];
+  const [then, now, seconds] = [before.kernel, after.kernel, (after.atMs - before.atMs) / 1_000];
+  if (then?.waitedS === undefined || now?.waitedS === undefined || now.waitedS < then.waitedS || seconds <= 0)
+    return {};
+  const growth = (name: Exclude<keyof typeof now, 'isStopped'>): number =>
+    Math.max(0, (now[name] ?? 0) - (then[name] ?? 0));
+  const haltedS = growth('stoppedS') + growth('stolenS');
+  const [ranS, queuedS] = [growth('cpuMs') / 1_000, growth('waitedS')];
   // Several threads can wait at once, so their waits are shared among the CPUs that the member wanted, not those of the machine.
   const wantedCpus = Math.max(1, (ranS + queuedS) / seconds);
   // A throttled thread is also in the run queue for a part of that time.
-  const deniedS = growth('stoppedSeconds') + Math.max(growth('throttledS'), queuedS / wantedCpus);
+  const deniedS = haltedS + Math.max(growth('throttledS'), queuedS / wantedCpus);
   return {
     cpuDeniedPercent: 100 * shareOfTime(deniedS, seconds),
-    cpuStolenPercent: 100 * shareOfTime(growth('stolenSeconds'), seconds),
+    cpuStolenPercent: 100 * shareOfTime(growth('stolenS'), seconds),
     usedCpus: ranS / seconds,
-    otherProgramsCpus: growth('otherCpuSeconds') / seconds,
+    otherProgramsCpus: growth('otherProgramsS') / seconds,
     majorFaultsPerS: growth('majorFaults') / seconds,
-    cpuStoppedPercent: 100 * shareOfTime(growth('stoppedSeconds'), seconds),
+    cpuStoppedPercent: 100 * shareOfTime(haltedS, seconds),
     cpuThrottledPercent: 100 * shareOfTime(growth('throttledS'), seconds),
-    cpuWaitMeanMs: (1_000 * growth('runQueueSeconds')) / Math.max(1, growth('waits')),
+    cpuWaitMeanMs: (1_000 * queuedS) / Math.max(1, growth('waits')),
     cpuWaitsPerS: growth('waits') / seconds,
   };
 }

@@ -92,9 +92,10 @@ describe('readings', () => {
   });
 
   it('give no share of time above 100%, although threads add up and a stall is booked when it ends', () => {
-    const idle = { ...readingOf('m', 0, metrics()), denied: { stoppedSeconds: 0, runQueueSeconds: 0 } };
+    const kernel = { isStopped: false, stoppedS: 0, stolenS: 0, otherProgramsS: 0, waitedS: 0 };
+    const idle = { ...readingOf('m', 0, metrics()), kernel };
     const busy = readingOf('m', 1_000, metrics({ fsyncs: [0, 2_000, 0, 0], cpu: 11.4 }));
-    const sample = sampleBetween(idle, { ...busy, denied: { stoppedSeconds: 0.5, runQueueSeconds: 2 } }, 1, 1);
+    const sample = sampleBetween(idle, { ...busy, kernel: { ...kernel, stoppedS: 0.5, waitedS: 2 } }, 1, 1);
     expect(sample.metrics).toMatchObject({ cpuPercent: 100, cpuDeniedPercent: 100, walFsyncBusyPercent: 100 });
   });
 
