@@ -5,12 +5,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { judgeRun } from '../../src/harness/judge/index.ts';
+import { answered } from '../../src/harness/report/index.ts';
+import type { MeasuredRun, Run } from '../../src/harness/results/run/index.ts';
+import { readResult } from '../../src/harness/store/read-result.ts';
+import { upgraded } from '../../src/harness/store/upgrade.ts';
 import { ServerProcess } from '../server/e2e/clusters/support/server-process.ts';
 import { runCli } from '../support/cli.ts';
 import { freePort } from '../support/real-etcd.ts';
+import { fieldsOf, filesIn, lostFields, lostValues, readJson, RELEASES } from './fields.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const RELEASES = join(ROOT, 'test/golden/released');
 const MAIN = join(ROOT, 'dist/main.js');
 
 const scratch = mkdtempSync(join(tmpdir(), 'etcdmark-released-'));
@@ -22,18 +27,10 @@ interface Stored {
   readonly probes?: Stored[];
 }
 
-const readJson = (path: string): unknown => JSON.parse(readFileSync(path, 'utf8'));
-
-function filesIn(folder: string, ending: string): string[] {
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-  return names.filter((name) => name.endsWith(ending)).map((name) => join(folder, name));
-}
-
-/** Such as `.disks[].name string`. */
-function fieldsOf(value: unknown, path = ''): string[] {
-  if (value === null) return [];
-  if (typeof value !== 'object') return [`${path} ${typeof value}`];
-  return Object.entries(value).flatMap(([key, one]) => fieldsOf(one, path + (Array.isArray(value) ? '[]' : `.${key}`)));
+function unjudged(run: Run): MeasuredRun {
+  const judged = ['verdict', 'reasons', 'cause', 'findings', 'recommendations', 'text', 'reason'];
+  const phases = run.phases?.map((phase) => ({ ...phase, bottleneck: undefined }));
+  return Object.fromEntries(Object.entries({ ...run, phases }).filter(([key]) => !judged.includes(key))) as MeasuredRun;
 }
 
 async function outputOf(...argv: string[]): Promise<string> {
@@ -51,7 +48,24 @@ describe.each(readdirSync(RELEASES))('release %s', (release) => {
     const answer = JSON.parse(await outputOf('report', at(folder), '--json')) as Stored;
     const read = answer.runs ?? answer.probes ?? [answer];
     expect(read).toHaveLength(stored.length);
-    for (const one of stored) expect(read.find(({ startedAt }) => startedAt === one.startedAt)).toMatchObject(one);
+    const backOf = (one: Stored): unknown => read.find(({ startedAt }) => startedAt === one.startedAt);
+    expect(stored.flatMap((one) => lostValues(one, backOf(one)))).toEqual([]);
+  });
+
+  it.each(['run', 'assess', 'history', ...present('recipes', 'gate.json', 'plan.json', 'diagnosis.json')])(
+    'needs only one upgrade of %s',
+    async (name) => {
+      const read = await readResult(at(name));
+      expect(upgraded(read)).toEqual(read);
+    },
+  );
+
+  // The same figures on every machine, so even the fields that only a slow run has can be compared.
+  it('has runs whose figures are judged with every field of then', async () => {
+    const files = ['run', 'assess'].flatMap((folder) => filesIn(at(folder), '.json'));
+    const runs = (await Promise.all(files.map(readResult))) as Run[];
+    const judged = runs.map((run) => answered(judgeRun(unjudged(run))));
+    expect(lostFields(files.map(readJson), judged)).toEqual([]);
   });
 
   it('has an assessment that keeps the verdict of its page', async () => {
@@ -78,7 +92,7 @@ describe.each(readdirSync(RELEASES))('release %s', (release) => {
   it.each(present('gate.json', 'plan.json', 'diagnosis.json', 'diagnosis-live.json', 'backup.json'))(
     'gives back every value of %s',
     async (name) => {
-      expect(JSON.parse(await outputOf('report', at(name), '--json'))).toMatchObject(readJson(at(name)) as object);
+      expect(lostValues(readJson(at(name)), JSON.parse(await outputOf('report', at(name), '--json')))).toEqual([]);
     },
   );
 
@@ -144,6 +158,13 @@ describe.each(readdirSync(RELEASES))('release %s', (release) => {
         command === 'serve' ? spawnSync(process.execPath, [MAIN, ...argv], { cwd: scratch }) : await runCli(argv);
       expect(String(stderr), command).toMatch(/(unknown flag|not defined:) --zz-the-end/);
     }
+  });
+});
+
+describe('release 9c4d3be', () => {
+  it('gave the WAL syncs as the reason if a result of fio also has a stall', async () => {
+    const { stdout } = await runCli(['probe', '--from-fio', join(RELEASES, '9c4d3be/inputs/fio.txt'), '--json']);
+    expect(JSON.parse(stdout)).toMatchObject({ verdict: 'fail', reason: 'wal-fsync' });
   });
 });
 

@@ -1,0 +1,93 @@
+/** What is measured today has every field that a release has stored. released.test.ts checks the fields that judging adds to a run. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { afterAll, expect, it } from 'vitest';
+import type { ResultOf } from '../../src/harness/report/index.ts';
+import type { Probe, Run } from '../../src/harness/results/run/index.ts';
+import { runCli } from '../support/cli.ts';
+import { filesIn, lostFields, readJson, RELEASES } from './fields.ts';
+
+const scratch = mkdtempSync(join(tmpdir(), 'etcdmark-new-results-'));
+afterAll(() => rmSync(scratch, { recursive: true }));
+
+const stored = readdirSync(RELEASES).flatMap((release) => filesIn(join(RELEASES, release), '.json').map(readJson));
+const storedRuns = (stored as Run[]).filter(({ kind }) => kind === 'run');
+const storedProbes = [
+  ...(stored as Probe[]).filter(({ kind }) => kind === 'probe'),
+  ...storedRuns.flatMap(({ disk }) => disk ?? []),
+];
+
+/** Paths that only some machines give, or only a slow or a quick one. Each also stands for the paths below it. */
+const OF_MACHINE = ['warnings', 'stalls', 'environment.virtualization', 'environment.os'];
+const OF_RUNS_MACHINE = [
+  ...OF_MACHINE,
+  ...['events', 'samples[].spanS', 'target.volume', 'generator.because'],
+  ...['rollout.readyS', 'rollout.etcdWriteMs', 'rollout.decidedBy', 'rollout.leastReadyS', 'rollout.sentShare'],
+];
+const OF_PROBES_MACHINE = [
+  ...OF_MACHINE,
+  ...['volume', 'host', 'deviceUse', 'database.roomBytes', 'database.advisedQuotaBytes'],
+  ...['longestSync', 'hiccups', 'maxRateWithinBudgetPerS', 'p99IntervalMs', 'secondsToDecide', 'decidedBy', 'next'],
+  ...['checks[].isWarning', 'checks[].doubt', 'checks[].because', 'checks[].next'],
+];
+const JUDGED = ['cause', 'reasons', 'findings', 'recommendations', 'phases[].bottleneck'];
+
+function without(paths: readonly string[], fields: readonly string[]): string[] {
+  return fields.filter(
+    (field) => !paths.some((path) => ['.', '[', ' '].some((next) => field.startsWith(`.${path}${next}`))),
+  );
+}
+
+/** Which requests a short run happens to send is chance, so all count as one. */
+function withOneOperation(run: Run): unknown {
+  const isByOperation = (key: string, value: unknown): value is object =>
+    (key === 'operations' || key === 'completed') && typeof value === 'object' && value !== null;
+  return JSON.parse(
+    JSON.stringify({ ...run, disk: undefined }, (key, value: unknown) =>
+      isByOperation(key, value) ? Object.values(value) : value,
+    ),
+  );
+}
+
+async function made<Result>(command: string, ...more: string[]): Promise<Result> {
+  const { stdout, stderr, exitCode } = await runCli([...command.split(' '), ...more, '--json', '--quiet']);
+  expect([0, 3, 99], stderr).toContain(exitCode);
+  return JSON.parse(stdout) as Result;
+}
+
+it('has the fields of the runs, assessments and probes of every release', async () => {
+  const at = (name: string): string => join(RELEASES, '9c4d3be', name);
+  const backup = join(scratch, 'snapshot.db');
+  writeFileSync(backup, gunzipSync(readFileSync(at('snapshot.db.gz'))));
+  // Other tests run members on this disk.
+  const output = ['--output', join(scratch, 'runs'), '--live-etcd-at-risk'];
+  const run = await made<Run>(
+    'run kubectl-apply-storm --set deployments=5 --members 2 --tls --link-rtt-ms 2 --duration 4s --generators 1 --strict-commits --label rack=3',
+    ...['--snapshot', backup, ...output],
+  );
+  const assessment = await made<ResultOf<'assessment'>>(
+    'assess --members 1 --profile event-flood --profile lease-churn --set events-per-second=100 --duration 1s --rate-scale 0.05 --probe-duration 1s',
+    ...[scratch, ...output],
+  );
+  const probes = [assessment.disk];
+  for (const flags of [
+    ['--label=rack=3'],
+    ['--plan', at('plan.json'), '--strict-commits', '--endurance=600TB'],
+    ['--profile', join(at('profiles'), 'parameters.yaml'), '--set=writes=50/s', '--database-size=100MB'],
+    ['--nodes=50'],
+    ['--recipe=together', '--neighbour=log-writer'],
+    ...['fio-2300', 'backend', 'ladder', 'sustained'].map((recipe) => [`--recipe=${recipe}`]),
+  ]) {
+    probes.push(await made<Probe>('probe --duration 1s --live-etcd-at-risk', scratch, ...flags));
+  }
+
+  const lostOfRuns = lostFields(storedRuns.map(withOneOperation), [run, ...assessment.runs].map(withOneOperation));
+  expect.soft(without([...OF_RUNS_MACHINE, ...JUDGED], lostOfRuns)).toEqual([]);
+  expect.soft(without(OF_PROBES_MACHINE, lostFields(storedProbes, probes))).toEqual([]);
+  // A release stored only the runs of an assessment. These are the other fields that it printed.
+  expect(Object.keys(assessment)).toEqual(
+    expect.arrayContaining(['schemaVersion', 'kind', 'verdict', 'decision', 'disk', 'runs', 'text', 'reason']),
+  );
+}, 900_000);
