@@ -1,11 +1,12 @@
 /** What a volume is accepted against. */
+import { plannedSize } from './chosen.ts';
 import { diskNeed, MOST_SAVED_S } from '../judge/plan/index.ts';
 import type { PlannedNeeds } from '../results/run/index.ts';
 import type { Plan } from './document.ts';
 
 /** The load at the end of the plan. Plans of earlier releases have no minimum, so theirs follows from their load. */
 export function plannedNeeds(plan: Plan): PlannedNeeds {
-  const { order, pods, quotaBytes, ...today } = plan.target ?? plan;
+  const { order, pods, quotaBytes, ...today } = plannedSize(plan);
   const growth = (1 + plan.growthPerMonth) ** plan.horizon.months;
   const load = {
     writesPerS: growth * today.writesPerS.value,

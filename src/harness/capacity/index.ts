@@ -6,7 +6,7 @@
  */
 export { COMPACT_EVERY_S, EVENT_TTL_S, logEntriesOf, usualCluster, type Cluster } from './cluster.ts';
 export { PODS_PER_NODE } from '../workload/index.ts';
-export { chosenIn, presentIn } from './chosen.ts';
+export { chosenIn, plannedSize, presentIn } from './chosen.ts';
 export type { Candidate } from './disks.ts';
 export type { Estimate, Offer, Plan } from './document.ts';
 export type { Input } from './estimate.ts';

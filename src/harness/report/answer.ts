@@ -1,4 +1,5 @@
 /** What a script reads first in a result: its answer in words, and a code for what decided it. */
+import { plannedSize } from '../capacity/index.ts';
 import { decisionOf, loadReasons } from '../judge/index.ts';
 import { type Probe, type Run, worstFirst } from '../results/run/index.ts';
 import { flat } from './blocks.ts';
@@ -40,7 +41,7 @@ function reasonOf(result: Result): string {
         'not-measured'
       );
     case 'plan':
-      return (result.target ?? result).order.disk === null ? 'no-disk' : 'probe-first';
+      return plannedSize(result).order.disk === null ? 'no-disk' : 'probe-first';
     case 'diagnosis':
       return result.cause;
     case 'comparison':

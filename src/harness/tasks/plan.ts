@@ -15,6 +15,7 @@ import {
   type Cluster,
   type Input,
   type Plan,
+  plannedSize,
 } from '../capacity/index.ts';
 import { readModel } from '../cluster/index.ts';
 import { modelFromProbe } from '../probe/index.ts';
@@ -64,7 +65,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     nowMs: context.clock.wallMs(),
     target: targetOf(cluster, args),
   });
-  const planned = (plan.target ?? plan).disks.map(({ name }) => name);
+  const planned = plannedSize(plan).disks.map(({ name }) => name);
   return {
     ...plan,
     warnings: [
@@ -104,7 +105,7 @@ const MOST_UNEXPLAINED_SHARE = 0.1;
 
 /** A profile holds only the objects that its load touches. */
 function smallerThanUsual(plan: Plan, cluster: Cluster): string[] {
-  const { databaseBytes, nodes, pods, kinds } = plan.target ?? plan;
+  const { databaseBytes, nodes, pods, kinds } = plannedSize(plan);
   // A learned profile and a backup have all objects of their cluster.
   if (nodes === 0 || pods === 0 || cluster.otherBytes || kinds.some(({ name }) => name === 'configmaps')) return [];
   const usualBytes = usualDatabaseBytes({ ...cluster, nodes, pods });

@@ -1,6 +1,6 @@
 /** What a probe writes, and which room it asks for. One description of a cluster gives the same test in every command. */
 import { definedOf } from '../../common/base/defined.ts';
-import { type Plan, plannedNeeds, todaysLoad } from '../capacity/index.ts';
+import { type Plan, plannedNeeds, todaysLoad, plannedSize } from '../capacity/index.ts';
 import { quotaFor } from '../judge/index.ts';
 import { writesOf } from '../judge/plan/index.ts';
 import type { ProbeOptions } from '../probe/index.ts';
@@ -16,7 +16,7 @@ export function loadOfPlan(plan: Plan): ProbedLoad {
   const needs = plannedNeeds(plan);
   return {
     plan: needs,
-    database: { sizeBytes: needs.databaseBytes, quotaBytes: (plan.target ?? plan).quotaBytes.value, isGiven: true },
+    database: { sizeBytes: needs.databaseBytes, quotaBytes: plannedSize(plan).quotaBytes.value, isGiven: true },
     cluster: plan.target ? { nodes: plan.target.nodes, pods: plan.target.pods } : (plan.cluster ?? {}),
   };
 }

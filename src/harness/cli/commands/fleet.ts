@@ -5,7 +5,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { chosenIn, type Plan } from '../../capacity/index.ts';
+import { chosenIn, type Plan, plannedSize } from '../../capacity/index.ts';
 import {
   admissionText,
   classesDocument,
@@ -238,7 +238,7 @@ async function qualifyClasses(given: FleetArguments, context: CommandContext): P
 /** The size of the disk to take, because its speed may need more than the data does. */
 function orderedBytes(plan: Plan): number {
   const chosen = chosenIn(plan);
-  return chosen === undefined ? (plan.target ?? plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
+  return chosen === undefined ? plannedSize(plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
 }
 
 /** Resolves to the exit code. */

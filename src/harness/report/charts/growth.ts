@@ -1,4 +1,4 @@
-import type { Plan } from '../../capacity/index.ts';
+import { type Plan, plannedSize } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { countOf, formatBytes, formatCount, formatShare } from '../../results/run/index.ts';
 import { linearTop, scaled } from './axes.ts';
@@ -12,7 +12,7 @@ const MOST_DISKS = 5;
 /** The size of the database by the number of nodes, with the quotas and the nodes at which disks become too slow. */
 export function growthChart(plan: Plan): Chart {
   const { target, curve } = plan;
-  const one = target ?? plan;
+  const one = plannedSize(plan);
   const quotas = [...new Set([one.quotaBytes.value, DEFAULT_THRESHOLDS.quotaMax.value])];
   const most = curve.at(-1)!.nodes;
   const limits = one.disks
@@ -60,7 +60,7 @@ const ALERT_DASH = [7, 4];
 /** The size of the database until the end of the plan, with its alert and its quota. */
 export function monthsChart(plan: Plan): Chart {
   const { byMonth, horizon } = plan;
-  const quota = (plan.target ?? plan).quotaBytes.value;
+  const quota = plannedSize(plan).quotaBytes.value;
   const share = DEFAULT_THRESHOLDS.quotaFullShare.value;
   const curve = byMonth.map((point, at) => ({ ...point, at }));
   const axisWith = (ticks: number): object => ({

@@ -1,6 +1,6 @@
 /** The decision of a plan: which disk to take and why, and what it costs. */
 import { throughputText } from '../../../common/disk-models/index.ts';
-import { chosenIn, type Offer, type Plan, presentIn } from '../../capacity/index.ts';
+import { chosenIn, type Offer, type Plan, presentIn, plannedSize } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { countOf, formatBytes, formatCount, formatMs } from '../../results/run/index.ts';
 import {
@@ -25,7 +25,7 @@ const MOST_DISKS = 5;
 
 /** A class of drives has no limits that one could order. */
 function volumeFigure(plan: Plan): { value: string; note: string } {
-  const { order, diskSizeBytes } = plan.target ?? plan;
+  const { order, diskSizeBytes } = plannedSize(plan);
   const { sizeGiB = diskSizeBytes / 2 ** 30, iops = null, mibPerS = null } = chosenIn(plan) ?? {};
   return {
     value: formatBytes(sizeGiB * 2 ** 30),
@@ -34,7 +34,7 @@ function volumeFigure(plan: Plan): { value: string; note: string } {
 }
 
 export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'second' | 'figures'>> {
-  const { order, machineMemoryBytes, quotaBytes } = plan.target ?? plan;
+  const { order, machineMemoryBytes, quotaBytes } = plannedSize(plan);
   const chosen = chosenIn(plan);
   const price = chosen?.pricePerMonth ?? null;
   const alert = plan.alertReached.value;
@@ -67,7 +67,7 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
 type Worded = Required<Pick<AnswerBlock, 'verdict' | 'text' | 'second'>>;
 
 function refusalText(plan: Plan): Worded {
-  const { order, disks, diskSizeBytes } = plan.target ?? plan;
+  const { order, disks, diskSizeBytes } = plannedSize(plan);
   const [only, other] = disks;
   if (only !== undefined && (other === undefined || order.present !== undefined)) {
     const verdict = only.verdict === 'fail' ? 'fail' : 'inconclusive';
@@ -79,7 +79,7 @@ function refusalText(plan: Plan): Worded {
 }
 
 function takeText(plan: Plan, { name, verdict, title, text, pricePerMonth: price }: Offer): Worded {
-  const { order, disks } = plan.target ?? plan;
+  const { order, disks } = plannedSize(plan);
   const { tiedWith = [] } = order;
   const until = plan.horizon.until.slice(0, 7);
   const isCheaper = price !== null && disks.some((disk) => (disk.pricePerMonth ?? 0) > price);
@@ -96,7 +96,7 @@ function takeText(plan: Plan, { name, verdict, title, text, pricePerMonth: price
 
 /** The best first. Of the whole catalogue, only the choice and those with a price. */
 export function shownDisks(plan: Plan): Offer[] {
-  const { disks } = plan.target ?? plan;
+  const { disks } = plannedSize(plan);
   const chosen = chosenIn(plan);
   const others = disks.filter(
     (disk) =>
@@ -112,7 +112,7 @@ export function shownDisks(plan: Plan): Offer[] {
 }
 
 export function diskChoice(plan: Plan): Blocks {
-  const { disks } = plan.target ?? plan;
+  const { disks } = plannedSize(plan);
   const chosen = chosenIn(plan);
   const shown = shownDisks(plan);
   const rest = disks.filter((disk) => !shown.includes(disk));

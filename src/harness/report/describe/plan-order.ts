@@ -1,7 +1,7 @@
 /** What a plan recommends for each member, and how to check the volume. */
 import { withOptions } from '../../../common/base/shell.ts';
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
-import { DRIVE_YEARS, planSettingsText, type Plan } from '../../capacity/index.ts';
+import { DRIVE_YEARS, planSettingsText, type Plan, plannedSize } from '../../capacity/index.ts';
 import { countOf, formatBytes, formatCount, formatMs, formatNumber, formatRate } from '../../results/run/index.ts';
 import {
   type Blocks,
@@ -20,7 +20,7 @@ import { figureText, speedText, volumeReasons, volumeTable } from './plan-volume
 
 /** Name, use today, and the figure of etcd's guide beside the recommendation. */
 function useTable(plan: Plan): DataTable {
-  const { order, ...one } = plan.target ?? plan;
+  const { order, ...one } = plannedSize(plan);
   const { guide } = order;
   return {
     columns: ['Each member', 'Recommended', plan.target ? 'Mean use' : 'Mean use today', 'etcd’s guide'],
@@ -40,7 +40,7 @@ function useTable(plan: Plan): DataTable {
 }
 
 export function needsInFull(plan: Plan): Blocks {
-  const { order, writesPerS } = plan.target ?? plan;
+  const { order, writesPerS } = plannedSize(plan);
   const { guide, writtenBytesPerYear } = order;
   return section(
     'What each member needs',
@@ -65,7 +65,7 @@ function terabytes(bytes: number): string {
 }
 
 export function machineFact(plan: Plan): Fact {
-  const { order, machineMemoryBytes } = plan.target ?? plan;
+  const { order, machineMemoryBytes } = plannedSize(plan);
   const { provider, types = [], enduranceBytes } = order.machine ?? {};
   const size = `${order.cpus} CPUs and ${formatBytes(machineMemoryBytes)} of memory for etcd alone`;
   if (enduranceBytes !== undefined) {

@@ -1,6 +1,6 @@
 /** The volume of a plan: whether to keep the user's own, the one order, and what more money buys. */
 import { throughputText } from '../../../common/disk-models/index.ts';
-import { chosenIn, type Offer, type Plan, presentIn } from '../../capacity/index.ts';
+import { chosenIn, type Offer, type Plan, presentIn, plannedSize } from '../../capacity/index.ts';
 import { MARGIN, raiseBy, lastsUntil, SYNC_MS, type Until } from '../../judge/plan/index.ts';
 import { countOf, formatBytes, formatCount, formatMs, type Resources } from '../../results/run/index.ts';
 import { type Blocks, chart, type DataTable, paragraph, section, table } from '../blocks.ts';
@@ -26,7 +26,7 @@ export function speedText(plan: Plan, { iops, mibPerS }: Omit<Resources, 'sizeBy
 
 /** `Keep it: gp3 is enough until about 2,400 nodes, in 2035-10.` Undefined if no change of its limits would help. */
 export function presentText(plan: Plan): string | undefined {
-  const { order, nodes } = plan.target ?? plan;
+  const { order, nodes } = plannedSize(plan);
   const [disk, chosen] = [presentIn(plan), chosenIn(plan)];
   if (disk === undefined || order.present === undefined) return undefined;
   const { lacks, growthFactor } = order.present;
@@ -67,7 +67,7 @@ const ROWS = [
 ] as const;
 
 export function volumeTable(plan: Plan): DataTable {
-  const { order, diskSizeBytes } = plan.target ?? plan;
+  const { order, diskSizeBytes } = plannedSize(plan);
   const [present, chosen] = [presentIn(plan), chosenIn(plan)];
   const { today } = plan.order;
   const isLater = today !== undefined && (plan.target !== undefined || plan.horizon.months * plan.growthPerMonth > 0);
@@ -90,7 +90,7 @@ export function volumeTable(plan: Plan): DataTable {
 
 /** What the figures of the volume rest on. */
 export function volumeReasons(plan: Plan): string | undefined {
-  const { order, diskSizeBytes } = plan.target ?? plan;
+  const { order, diskSizeBytes } = plannedSize(plan);
   if (order.steps === undefined) return undefined;
   const [present, chosen] = [presentIn(plan), chosenIn(plan)];
   const { savedS, title = 'the volume' } = chosen ?? present ?? {};
@@ -113,14 +113,14 @@ export function volumeReasons(plan: Plan): string | undefined {
 
 /** The step of the volume to take, or else of the recommendation. */
 function markedStep(plan: Plan): { iops: number; name: string } {
-  const { steps = [], iops: advised } = (plan.target ?? plan).order;
+  const { steps = [], iops: advised } = plannedSize(plan).order;
   const iops = steps.find((step) => step.iops >= advised)?.iops ?? advised;
   if (chosenIn(plan)?.iops !== iops) return { iops, name: 'recommended' };
   return { iops, name: chosenIn(plan) === presentIn(plan) ? 'yours' : 'order' };
 }
 
 export function stepsTable(plan: Plan): Blocks {
-  const { order } = plan.target ?? plan;
+  const { order } = plannedSize(plan);
   const { steps } = order;
   if (steps === undefined) return undefined;
   const hasPrices = steps.some(({ pricePerMonth }) => pricePerMonth !== null);
@@ -146,7 +146,7 @@ export function stepsTable(plan: Plan): Blocks {
 }
 
 export function whatMoneyBuys(plan: Plan): Blocks {
-  const { order } = plan.target ?? plan;
+  const { order } = plannedSize(plan);
   const { byIops, steps, minimum } = order;
   if (byIops === undefined || steps === undefined || minimum === undefined) return undefined;
   return section(

@@ -1,6 +1,6 @@
 /** A capacity plan, from which a platform engineer can order disks and memory. */
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
-import { chosenIn, type Estimate, GUIDE_SOURCE, type Plan } from '../../capacity/index.ts';
+import { chosenIn, type Estimate, GUIDE_SOURCE, type Plan, plannedSize } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import {
   clusterText,
@@ -99,7 +99,7 @@ function plannedCluster({ cluster, target }: Plan): Plan['cluster'] {
 }
 
 function clusterInShort(plan: Plan): string {
-  const { nodes, pods } = plan.target ?? plan;
+  const { nodes, pods } = plannedSize(plan);
   const { parameters, peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
   const size = plan.profile !== undefined && plan.cluster?.nodes === undefined ? {} : { nodes, pods: Math.round(pods) };
   const today = plan.target && clusterText({ nodes: plan.nodes, pods: Math.round(plan.pods) });
@@ -117,7 +117,7 @@ function clusterInShort(plan: Plan): string {
 }
 
 function databaseInShort(plan: Plan): string {
-  const { databaseBytes, order } = plan.target ?? plan;
+  const { databaseBytes, order } = plannedSize(plan);
   const later = `${formatBytes(order.databaseBytes.value)} in ${plan.horizon.until.slice(0, 7)} at ${formatShare(plan.growthPerMonth)} growth a month`;
   return joined(
     [`about ${formatBytes(databaseBytes.value)}`, order.databaseBytes.value > databaseBytes.value && later],
@@ -127,7 +127,7 @@ function databaseInShort(plan: Plan): string {
 
 /** Plans of earlier releases have only what a member uses. */
 function describeWithoutOrder(plan: ResultOf<'plan'>): Blocks {
-  const { disks, quotaBytes, diskSizeBytes, machineMemoryBytes } = plan.target ?? plan;
+  const { disks, quotaBytes, diskSizeBytes, machineMemoryBytes } = plannedSize(plan);
   const text = `It planned a quota of ${formatBytes(quotaBytes.value)}, a disk of ${formatBytes(diskSizeBytes)} and ${formatBytes(machineMemoryBytes)} of memory, without room for bursts or growth: plan again before you order.`;
   return [
     answer({
@@ -156,7 +156,7 @@ function contents(plan: Plan): Blocks {
 }
 
 function allFigures(plan: ResultOf<'plan'>): Blocks {
-  const { because } = (plan.target ?? plan).databaseBytes;
+  const { because } = plannedSize(plan).databaseBytes;
   return [
     table(needsTable(plan)),
     because.length > 0 && note(`What moves the size most: ${because.join('; ')}.`),
@@ -175,7 +175,7 @@ function inputsOf({ inputs }: Plan): Item[] {
 function sourcesOf(plan: Plan): Blocks {
   const disks = shownDisks(plan);
   const ofPrices = disks.some(({ pricePerMonth }) => pricePerMonth !== null) ? plan.prices.sources : [];
-  const { provider } = (plan.target ?? plan).order.machine ?? {};
+  const { provider } = plannedSize(plan).order.machine ?? {};
   const ofMachines = [(provider && PROVIDERS[provider].source) ?? []].flat();
   return list(
     [...new Set([...ofPrices, ...ofMachines, ...disks.flatMap(({ sources }) => sources), GUIDE_SOURCE])].map(
@@ -188,7 +188,7 @@ function sourcesOf(plan: Plan): Blocks {
 }
 
 function maintenanceText(plan: Plan): string {
-  const { databaseBytes, defragmentS, catchUpS, restoreS } = (plan.target ?? plan).order;
+  const { databaseBytes, defragmentS, catchUpS, restoreS } = plannedSize(plan).order;
   const time = ({ value }: Estimate): string => formatSeconds(roughly(value));
   return `In ${plan.horizon.until.slice(0, 7)}, with ${formatBytes(databaseBytes.value)} on the recommended disk, a defragmentation stops a member for about ${time(defragmentS)}, a new member catches up in ${time(catchUpS)}, and a restore takes ${time(restoreS)}.`;
 }
@@ -204,7 +204,7 @@ function rangeAside(range: Estimate, format: (value: number) => string, unit = '
 }
 
 function planHeadline(plan: Plan): string {
-  const { databaseBytes, ...size } = plan.target ?? plan;
+  const { databaseBytes, ...size } = plannedSize(plan);
   const who =
     size.nodes === 0 ? 'This cluster needs' : `${countOf(size.nodes, 'node')} and ${countOf(size.pods, 'pod')} need`;
   return `${who} an etcd database of about ${formatBytes(databaseBytes.value)}${rangeAside(databaseBytes, formatBytes)}.`;
@@ -255,9 +255,7 @@ function needsTable(plan: Plan): DataTable {
 const MOST_KINDS = 6;
 
 function kindsTable(plan: Plan): DataTable {
-  const kinds = (plan.target ?? plan).kinds.toSorted(
-    (a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes,
-  );
+  const kinds = plannedSize(plan).kinds.toSorted((a, b) => b.liveBytes + b.historyBytes - a.liveBytes - a.historyBytes);
   const rest = kinds.slice(MOST_KINDS);
   const count = sum(rest, (kind) => kind.count);
   const others = {
