@@ -5,7 +5,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { chosenIn, type Plan } from '../../capacity/index.ts';
+import { chosenIn, type Plan, plannedSize } from '../../capacity/index.ts';
 import {
   admissionText,
   classesDocument,
@@ -30,6 +30,7 @@ import { environmentOf } from '../../host/environment.ts';
 import { sweep, vacate } from '../../host/own-folder.ts';
 import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
 import { render } from '../../report/index.ts';
+import { upgradedHost } from '../../store/upgrade.ts';
 import { commandText } from '../../tasks/context.ts';
 import {
   givenFlags,
@@ -198,7 +199,7 @@ export const fleetCommand = defineCommand({
       return await measureAndPrint(args, context, startedAt, async (environment, limits) => {
         const plan = { probe, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
         const measurement = await probeFleet(agents, plan, environment);
-        return fleetDocument({ ...measurement, hosts: [...measurement.hosts, ...failed] }, limits);
+        return fleetDocument({ ...measurement, hosts: [...measurement.hosts.map(upgradedHost), ...failed] }, limits);
       });
     } finally {
       await close();
@@ -230,14 +231,14 @@ async function qualifyClasses(given: FleetArguments, context: CommandContext): P
   const startedAt = new Date(context.clock.wallMs()).toISOString();
   return measureAndPrint(args, context, startedAt, async (environment, limits) => {
     const classes = await probeClasses(claims, probe, environment);
-    return classesDocument(classes, claims.volumeBytes, limits);
+    return classesDocument(classes.map(upgradedHost), claims.volumeBytes, limits);
   });
 }
 
 /** The size of the disk to take, because its speed may need more than the data does. */
 function orderedBytes(plan: Plan): number {
   const chosen = chosenIn(plan);
-  return chosen === undefined ? (plan.target ?? plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
+  return chosen === undefined ? plannedSize(plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
 }
 
 /** Resolves to the exit code. */

@@ -1,4 +1,4 @@
-import type { Plan } from '../../capacity/index.ts';
+import { type Plan, plannedSize } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { countOf, formatBytes, formatCount, formatShare } from '../../results/run/index.ts';
 import { layer, limitEntry, linearTop, scaled } from './axes.ts';
@@ -13,7 +13,7 @@ const MOST_DISKS = 5;
 export function growthChart(plan: Plan): Chart {
   const { target } = plan;
   const curve = plan.curve.map((point) => ({ ...point, at: point.nodes }));
-  const one = target ?? plan;
+  const one = plannedSize(plan);
   const quotas = [...new Set([one.quotaBytes.value, DEFAULT_THRESHOLDS.quotaMax.value])];
   const most = curve.at(-1)!.nodes;
   const limits = one.disks
@@ -50,7 +50,7 @@ const ALERT_DASH = [7, 4];
 /** The size of the database until the end of the plan, with its alert and its quota. */
 export function monthsChart(plan: Plan): Chart {
   const { byMonth, horizon } = plan;
-  const quota = (plan.target ?? plan).quotaBytes.value;
+  const quota = plannedSize(plan).quotaBytes.value;
   const share = DEFAULT_THRESHOLDS.quotaFullShare.value;
   const curve = byMonth.map((point, at) => ({ ...point, at }));
   const axisWith = (ticks: number): object => ({
