@@ -3,7 +3,7 @@
 import type { Diagnosis } from './results/diagnosis/schema.ts';
 import { UsageError } from '../common/base/errors.ts';
 import { planSettingsText } from './capacity/index.ts';
-import { worstProbe } from './judge/index.ts';
+import { worstProbe } from './report/wording/probe.ts';
 import { SETTING_FORMATS, type SettingFormat } from './report/wording/settings-text.ts';
 import {
   answered,

@@ -259,9 +259,10 @@ export class PairMeter {
     const fault = faultOfAnswers(slice);
     if (fault !== undefined && fault.kind !== 'errors') throw new SideFailure(side, fault);
     const faults = fault === undefined ? [] : [fault];
-    for (const { name, walFsync, values } of slice.use.members) {
+    for (const { name, walFsync, backendCommit, values } of slice.use.members) {
       if (walFsync === undefined) this.unseen.add(`${name} of the ${side}`);
-      faults.push(...faultsOfMember(name, walFsync && latencyOfBuckets(walFsync), values.leaderChanges));
+      const calls = [walFsync, backendCommit].flatMap((times) => (times ? latencyOfBuckets(times) : []));
+      faults.push(...faultsOfMember(name, calls, values.leaderChanges));
     }
     // All members see the same election, so each kind counts once.
     this.faults.push(...new Map(faults.map((one) => [one.kind, { ...one, side }])).values());

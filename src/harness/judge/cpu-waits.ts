@@ -1,131 +1,97 @@
-/** Whether the members of a run were short of CPU, and how much of a delay that can explain. */
-import { type Evidence, formatShare, type Latency, type MeasuredRun, type MemberSample } from '../results/run/index.ts';
+/** How long members were kept from a CPU, and by whom. The number of the machine's CPUs has no part in it. */
+import type { MemberSample } from '../results/diagnosis/timeline.ts';
 import { sum } from '../results/stats/index.ts';
-import { excessMs, SLOW_SHARE } from './disk/percentile.ts';
+import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
-const { cpuBusy, cpuDenied, ownProcessors, waitedForProcessor } = DEFAULT_THRESHOLDS;
+const { cpuBusy, cpuDenied, cpuStopped, freeCpus, timeSlice } = DEFAULT_THRESHOLDS;
 
-/** A Run, or the part of it that one member has. */
-export type Loaded = Pick<MeasuredRun, 'total' | 'generator' | 'server' | 'samples' | 'profile'> & Partial<MeasuredRun>;
+/** `crowded`: it waited in the run queue, but not for other programs. `saturated`: its one thread was busy all the time. */
+const KEEPERS = ['cpu-limit', 'stopped', 'steal-time', 'other-programs', 'crowded', 'saturated'] as const;
+type Keeper = (typeof KEEPERS)[number];
 
-/** Evidence that a member used all the CPU time it can, or often waited for more. */
-export function cpuShortage(run: Loaded): Evidence | undefined {
-  const busy = highestMean(run, 'cpuPercent', cpuBusy.value, (share) => `used ${share} of its CPUs`);
-  const waited = (share: string): string => `waited for a CPU ${share} of the time`;
-  return busy ?? highestMean(run, 'cpuDeniedPercent', cpuDenied.value, waited);
-}
-
-/** The most that one request can have waited for a CPU. It can pass through every member. */
-export function longestWaitMs(run: Loaded): number {
-  return sum(waitsOf(run).map(longestOf));
-}
-
-/** Tells how long a member waited between two seconds of the run. */
-export function waitFinder(run: Loaded): (member: string | undefined, fromS: number, toS: number) => number {
-  const waits = waitsOf(run).flat();
-  return (member, fromS, toS) => {
-    const during = waits.filter((one) => one.member === member && one.toS > fromS && one.fromS < toS);
-    return sum(
-      during.map((one) => (one.ms * (Math.min(toS, one.toS) - Math.max(fromS, one.fromS))) / (one.toS - one.fromS)),
-    );
-  };
-}
-
-/** Whether the p99 of these syncs could be within the limit without the time that the members waited. */
-export function waitsExplain(run: Loaded, latency: Latency, limitMs: number): boolean {
-  const waits = waitsOf(run);
-  const judged = Math.ceil((1 - SLOW_SHARE) * latency.count);
-  const atLeastMs = latency.buckets?.findLast(({ count }) => count < judged)?.leMs ?? latency.p99 ?? 0;
-  // etcd's sum can prove more than its buckets.
-  const savedMs = Math.max(excessMs(latency, limitMs), ((latency.mean ?? 0) - limitMs) * latency.count);
-  return (
-    atLeastMs - limitMs <= Math.max(0, ...waits.map(longestOf)) && savedMs <= sum(waits.flat().map(({ ms }) => ms))
-  );
-}
-
-interface Wait {
+/** One sample of one member. */
+export interface Wait {
   readonly member: string;
   readonly fromS: number;
   readonly toS: number;
-  readonly ms: number;
+  readonly ms: Readonly<Partial<Record<Keeper, number>>>;
+  readonly otherProgramsS: number;
   /** The member had work all the time, so its backlog passes on to the next sample. */
   readonly isBehind: boolean;
 }
 
-/** For each member, in order of time. In a member that uses all its CPUs, work waits where the kernel does not see it. */
-function waitsOf({ samples = [] }: Loaded): Wait[][] {
-  const waitIn = ({ t, member, metrics }: MemberSample, i: number, all: readonly MemberSample[]): Wait => {
-    const { cpuPercent = 0, cpuDeniedPercent = 0 } = metrics;
-    const fromS = all[i - 1]?.t ?? t - 1;
-    const share = cpuPercent >= cpuBusy.value ? 1 : cpuDeniedPercent / 100;
-    return {
-      member,
-      fromS,
-      toS: t,
-      ms: 1_000 * share * (t - fromS),
-      isBehind: cpuPercent + cpuDeniedPercent >= cpuBusy.value,
+/** What kept a member from a CPU for longest. `share` is of the time, for all its waits. */
+export type Shortage = Ruling<Keeper, { member: string; share: number; otherCpus: number }>;
+
+/** Empty for members that run elsewhere. */
+export function cpuWaits(samples: readonly MemberSample[]): Wait[] {
+  return samples.flatMap(({ member, t, seconds, process }) => {
+    if (process?.waitedS === undefined || seconds <= 0) return [];
+    const { ranS = 0, throttledS = 0, stoppedS = 0, stolenS = 0, otherProgramsS = 0, isSaturated } = process;
+    const queuedS = Math.max(0, contendedSeconds(process, seconds) - throttledS);
+    const lostS = throttledS + stoppedS + stolenS + queuedS;
+    const toMs = 1000 * Math.min(1, seconds / lostS);
+    const ms = {
+      'cpu-limit': toMs * throttledS,
+      stopped: toMs * stoppedS,
+      'steal-time': toMs * stolenS,
+      [otherProgramsS > ranS ? 'other-programs' : 'crowded']: toMs * queuedS,
+      saturated: isSaturated ? 1000 * Math.max(0, seconds - lostS) : 0,
     };
-  };
-  const members = [...new Set(samples.map(({ member }) => member))];
-  return members.map((name) => samples.filter(({ member }) => member === name).map(waitIn));
+    const isBehind = isSaturated === true || 100 * (lostS + Math.min(ranS, lostS > 0 ? seconds : 0)) >= cpuBusy.value * seconds;
+    return { member, fromS: t - seconds, toS: t, ms, otherProgramsS, isBehind };
+  });
 }
 
-function longestOf(waits: readonly Wait[]): number {
+/**
+ * The threads of a healthy etcd hand work to each other thousands of times a second, and those short waits can add up to most of the
+ * time. They delay requests only if no CPU was free, or if each lasts as long as the turn of another program.
+ */
+function contendedSeconds(process: NonNullable<MemberSample['process']>, seconds: number): number {
+  const { ranS = 0, waitedS = 0, waits = Infinity, idleS } = process;
+  // Several threads can wait at once.
+  const queuedS = waitedS / Math.max(1, (ranS + waitedS) / seconds);
+  const isFull = idleS === undefined ? 100 * queuedS >= cpuDenied.value * seconds : idleS < freeCpus.value * seconds;
+  return isFull || 1000 * waitedS >= timeSlice.value * waits ? queuedS : 0;
+}
+
+function lostMs({ ms }: Wait, keepers: readonly Keeper[] = KEEPERS): number {
+  return sum(keepers, (keeper) => ms[keeper] ?? 0);
+}
+
+/** Of one member, between two seconds. */
+export function waitedMs(waits: readonly Wait[], fromS: number, toS: number, keepers?: readonly Keeper[]): number {
+  return sum(waits, (wait) => {
+    const overlapS = Math.max(0, Math.min(toS, wait.toS) - Math.max(fromS, wait.fromS));
+    return (lostMs(wait, keepers) * overlapS) / (wait.toS - wait.fromS);
+  });
+}
+
+/** The most that one call of a member can have waited. `waits` are in order of time. */
+export function longestWaitMs(waits: readonly Wait[]): number {
   let [longestMs, backlogMs] = [0, 0];
-  for (const { ms, fromS, toS, isBehind } of waits) {
-    // A sample of a long run spans many seconds, whose waits did not all hit one request.
-    longestMs = Math.max(longestMs, backlogMs + (isBehind ? ms : ms / Math.max(1, toS - fromS)));
-    backlogMs = isBehind ? backlogMs + ms : 0;
+  for (const wait of waits) {
+    const { fromS, toS, isBehind } = wait;
+    // A sample of a long run spans many seconds, whose waits did not all hit one call.
+    longestMs = Math.max(longestMs, backlogMs + lostMs(wait) / (isBehind ? 1 : Math.max(1, toS - fromS)));
+    backlogMs = isBehind ? backlogMs + lostMs(wait) : 0;
   }
   return longestMs;
 }
 
-/**
- * Evidence that other programs took the processors of this machine: a member waited for one longer than it ran, although the run used only
- * a part of them. Empty if they did not, or if the members run elsewhere.
- */
-export function otherPrograms(run: Loaded): Evidence[] {
-  const { target, environment, server, generator, total, events = [] } = run;
-  const { cpuUsPerOp } = server;
-  // A member that this run paused waits too.
-  const isPaused = events.some(({ kind }) => kind === 'fault');
-  if (target?.cpuCount === undefined || typeof cpuUsPerOp !== 'number' || isPaused) return [];
-  const CPUs = Math.min(target.cpuCount, environment?.cpuLimit ?? Infinity);
-  const used = ((cpuUsPerOp + (generator.cpuUsPerOp ?? 0)) * total.ratePerS) / 1e6 / CPUs;
-  const ran = meansOf(run, 'cpuPercent');
-  const [worst] = [...meansOf(run, 'cpuDeniedPercent')]
-    .map(([member, waited]) => ({ member, share: waited / (waited + (ran.get(member) ?? 0)) }))
-    .sort((a, b) => b.share - a.share);
-  if (worst === undefined || !(worst.share > waitedForProcessor.value)) return [];
-  if (used >= ownProcessors.value) return [];
-  const { member, share } = worst;
-  return [
-    {
-      text: `Other programs kept the CPUs busy, so ${member} spent ${formatShare(share)} of its working time waiting`,
-      metric: 'samples.cpuDeniedPercent',
-      value: 100 * share,
-      unit: '%',
-    },
-    { text: `This run used ${formatShare(used)} of the CPUs`, value: 100 * used, unit: '%' },
-  ];
+export function waitsByMember(waits: readonly Wait[]): Wait[][] {
+  return [...new Set(waits.map(({ member }) => member))].map((name) => waits.filter(({ member }) => member === name));
 }
 
-/** Undefined if the mean of every member is below the limit. */
-function highestMean(run: Loaded, metric: string, limit: number, did: (share: string) => string): Evidence | undefined {
-  const [[member, value] = ['', -1]] = [...meansOf(run, metric)].sort(([, a], [, b]) => b - a);
-  if (value < limit) return undefined;
-  return { text: `Member ${member} ${did(formatShare(value / 100))}`, metric: `samples.${metric}`, value, unit: '%' };
-}
-
-/** The mean of a metric for each member. */
-function meansOf(run: Loaded, metric: string): Map<string, number> {
-  const sums = new Map<string, { sum: number; count: number }>();
-  for (const { member, metrics, spanS = 1 } of run.samples ?? []) {
-    const percent = metrics[metric];
-    if (percent === undefined) continue;
-    const entry = sums.get(member) ?? { sum: 0, count: 0 };
-    sums.set(member, { sum: entry.sum + percent * spanS, count: entry.count + spanS });
-  }
-  return new Map([...sums].map(([member, { sum, count }]) => [member, sum / count]));
+/** Of the member that waited most. Undefined if that is too little to decide a p99. */
+export function cpuShortage(all: readonly Wait[]): Shortage | undefined {
+  const each = waitsByMember(all).map((waits): Shortage => {
+    const spanS = sum(waits, ({ fromS, toS }) => toS - fromS);
+    const share = (keepers?: readonly Keeper[]): number => sum(waits, (wait) => lostMs(wait, keepers)) / (1000 * spanS);
+    const [id] = KEEPERS.toSorted((a, b) => share([b]) - share([a]));
+    const otherCpus = sum(waits, ({ otherProgramsS }) => otherProgramsS) / spanS;
+    return { id: id!, member: waits[0]!.member, share: share(), otherCpus };
+  });
+  return each.sort((a, b) => b.share - a.share).find(({ share }) => share > cpuStopped.value);
 }

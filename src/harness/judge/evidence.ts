@@ -1,8 +1,8 @@
 /** The figures of the disk and the network on which advice rests. */
 import { isMeasured } from '../results/run/index.ts';
 import type { Band, Facts, MeasuredRun, PeerRtt, Probe, Verdict } from '../results/run/index.ts';
-import { confirmTimesMs } from './diagnosis/run/time-spent.ts';
-import { longestSyncMs, memberChecks } from './disk/members.ts';
+import { confirmTimesMs } from './run/time-spent.ts';
+import { longestSyncMs, memberChecks } from './run/disks.ts';
 import { longestProbedMs } from './disk/stored.ts';
 import { bandOf } from './disk/percentile.ts';
 import type { Ruling } from './ruling.ts';

@@ -118,16 +118,9 @@ const OF_RUNS = {
   generatorLagShare: { value: 0.1, unit: 'of the response p99', source: 'assumed: more distorts the percentiles' },
   generatorCpu: { value: 0.9, unit: 'of one CPU', source: 'assumed: a generator process works in one thread' },
   cpuBusy: { value: 90, unit: '% of its CPUs', source: 'assumed: above this, requests queue up' },
-  ownProcessors: {
-    value: 0.5,
-    unit: 'of the CPUs',
-    source: 'assumed: a run that uses less does not have to wait for its own processes',
-  },
-  waitedForProcessor: {
-    value: 0.5,
-    unit: 'of the time that a member needs a CPU',
-    source: 'assumed: above this, its requests take twice as long',
-  },
+  timeSlice: { value: 0.75, unit: 'ms', source: 'Linux, sched_base_slice: the least that a competing program runs' },
+  freeCpus: { value: 0.25, unit: 'CPUs', source: 'assumed: with more idle time, a waiting thread soon finds a CPU' },
+  cpuStopped: { value: 0.01, unit: 'of the time', source: 'stops for less than 1 % of the time cannot decide a p99' },
 };
 
 /** Beyond these limits, a probe blames the disk or doubts what it measured. */

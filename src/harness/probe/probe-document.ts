@@ -2,13 +2,14 @@
 import { definedOf } from '../../common/base/defined.ts';
 import type { Preallocation } from '../../common/base/disk.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
-import { judgeP99, judgeProbe, type MeasuredProbe, type Window } from '../judge/index.ts';
+import { judgeP99, type MeasuredProbe, type Window } from '../judge/index.ts';
+import { probeResult } from '../report/wording/probe.ts';
 import { clusterField, isMeasured, type Latency, PROBE_SCHEMA_VERSION, type Probe } from '../results/run/index.ts';
 import type { DiskCounters, VolumeFacts, Writer } from '../host/index.ts';
 import type { RecipeResult } from './recipes/recipe.ts';
 import type { ProbeSetup } from './setup.ts';
 
-export interface Outcome extends Pick<Observations, 'cpuWaitShare' | 'stolenShare' | 'excessShare' | 'unfinishedStep'> {
+export interface Outcome extends Pick<Observations, 'cpuWaitShare' | 'stolenShare' | 'unfinishedStep'> {
   readonly result: RecipeResult;
   readonly longestSync?: Probe['longestSync'];
 }
@@ -35,7 +36,8 @@ export function probeDocument(parts: DocumentParts): Probe {
   };
   const { plan, advisedQuotaBytes, isStrict, durationS: givenS, durationFlag: flag = '--duration' } = parts.options;
   const database = parts.options.database ?? rest.database;
-  const windows = windowsOf(result);
+  const isLikeFio = parts.recipe.fioFlags !== undefined;
+  const windows = windowsOf(result, isLikeFio);
   const preallocation = parts.preparation === 'fallocate' ? 'fallocate' : 'none';
   const document: MeasuredProbe['document'] = {
     schemaVersion: PROBE_SCHEMA_VERSION,
@@ -81,22 +83,22 @@ export function probeDocument(parts: DocumentParts): Probe {
     platform: process.platform,
     live: liveEtcd,
   };
-  return judgeProbe({
+  return probeResult({
     document,
     observations,
     windows,
     duration: { givenS, flag },
     hasOwnBudget: parts.recipe.budget !== undefined,
-    isLikeFio: parts.recipe.fioFlags !== undefined,
+    isLikeFio,
   });
 }
 
-/** Only a load has writes that wait. Without a WAL, the commits themselves are the judged syncs. */
-function windowsOf({ main, probe, windows = [] }: RecipeResult): Window[] {
-  const { walFsyncMs, backendCommitMs, writeWaitMs } = probe;
-  const whole = { walFsyncMs: main.judgedMs, writeWaitMs, ...(isMeasured(walFsyncMs) && { backendCommitMs }) };
-  const parts = main.windows.map((one) => ({ ...one, writeWaitMs: writeWaitMs && one.writeWaitMs }));
-  return [...parts, ...windows, whole];
+/** Without a WAL, the commits themselves are the judged syncs. A recipe of fio tells what fio would say, which knows no waiting writes. */
+function windowsOf({ main, probe, windows = [] }: RecipeResult, isLikeFio: boolean): Window[] {
+  const { walFsyncMs, backendCommitMs } = probe;
+  const hasWaits = isMeasured(walFsyncMs) && !isLikeFio;
+  const whole = { walFsyncMs: main.judgedMs, writeWaitMs: main.writeWaitMs, ...(isMeasured(walFsyncMs) && { backendCommitMs }) };
+  return [...main.windows, ...windows, whole].map((one) => ({ ...one, writeWaitMs: hasWaits ? one.writeWaitMs : undefined }));
 }
 
 function slowestPeriod(windows: readonly Window[]): Probe['slowestPeriod'] {

@@ -6,7 +6,6 @@ import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { countersBetween, diskCounters, hostTree, otherWriters, processWrites, stolenSeconds } from '../host/index.ts';
-import { commitLimitMs, excessMs } from '../judge/index.ts';
 import { attempt, type Tree } from '../host/tree.ts';
 import { shareOfTime, sum } from '../results/stats/index.ts';
 import type { Probe } from '../results/run/index.ts';
@@ -110,7 +109,6 @@ function unfinished(main: Measurement, phase: string): Outcome {
     result: { main, syncs: main.samples, probe },
     cpuWaitShare: 0,
     stolenShare: 0,
-    excessShare: 0,
     unfinishedStep: phase,
   };
 }
@@ -177,13 +175,11 @@ async function runRecipe(
     throw new OperationError('the probe ended before the first sync: use a longer --duration');
   }
   const shareOf = (ms: number): number => shareOfTime(ms / 1000, measured.durationS);
-  const { syncMs, besideMs } = result.main;
   return {
     result: isProlonged ? { ...result, probe: { ...result.probe, isProlonged } } : result,
     longestSync,
     cpuWaitShare: shareOf(measured.cpuWaitMs),
     stolenShare: shareOf(measured.stolenMs),
-    excessShare: shareOf(excessMs(syncMs, budget.p99Ms) + excessMs(besideMs, commitLimitMs(limits))),
   };
 }
 

@@ -8,7 +8,7 @@
  */
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError } from '../../common/base/errors.ts';
-import { objectionOf } from '../judge/index.ts';
+import { modelObjection } from '../report/wording/probe.ts';
 import { leastSpeed, MOST_SAVED_S } from '../judge/plan/index.ts';
 import { isMeasured, type Latency, type Probe } from '../results/run/index.ts';
 import { histogramFrom } from '../results/histogram.ts';
@@ -38,7 +38,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
       ? byRate
       : [{ ratePerS: probe.walFsyncMs.count / probe.durationS, quantiles: quantilesOf(whole, 1 - share) }];
   const writesPerSync = Math.max(1, probe.deviceUse?.writesPerSync ?? 1);
-  const objection = objectionOf(probe);
+  const objection = modelObjection(probe);
   return {
     name,
     title: `${probe.volume.class ?? 'volume'} under ${probe.path}, measured${beside}`,

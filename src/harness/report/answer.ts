@@ -1,6 +1,7 @@
 /** What a script reads first in a result: its answer in words, and a code for what decided it. */
 import { plannedSize } from '../capacity/index.ts';
-import { decisionOf, loadReasons } from '../judge/index.ts';
+import { loadReasons } from '../judge/index.ts';
+import { assessmentDecision } from './wording/run/result.ts';
 import { type Probe, type Run, worstFirst } from '../results/run/index.ts';
 import { flat } from './blocks.ts';
 import { describe } from './render.ts';
@@ -32,7 +33,7 @@ function reasonOf(result: Result): string {
     case 'disk-comparison':
       return runReason(worstFirst(result.disks)[0]!.run);
     case 'assessment': {
-      const { metric } = result.decision ?? decisionOf(result.runs);
+      const { metric } = result.decision ?? assessmentDecision(result.runs);
       return metric.startsWith('disk.') ? probeReason(result.runs[0]!.disk!) : metric;
     }
     case 'gate':

@@ -1,4 +1,5 @@
-import { judgementOf, missingLoads, withNext } from '../judge/index.ts';
+import { isOfProbe, loadReasons, missingLoads } from '../judge/index.ts';
+import { withNext } from './wording/run/reasons.ts';
 import type { Run, Verdict } from '../results/run/index.ts';
 
 interface Case {
@@ -10,20 +11,14 @@ interface Case {
 
 /** The Run as JUnit XML, with a test case for each reason of the verdict. */
 export function renderJUnit(run: Run): string {
-  return document([runSuite(run, judgementOf(run).reasons)]);
+  return document([runSuite(run, run.reasons ?? [])]);
 }
 
 /** The runs of one assessment as JUnit XML: the disk is a suite of its own, and so is each load. */
 export function renderAssessmentJUnit(runs: readonly Run[]): string {
-  const disk = runs[0] === undefined ? [] : judgementOf(runs[0]).reasons.filter(isOfDisk);
-  const loads = runs.map((run) =>
-    runSuite(run, [...judgementOf(run).reasons.filter((reason) => !isOfDisk(reason)), ...missingLoads([run])]),
-  );
+  const disk = runs[0]?.reasons?.filter(isOfProbe) ?? [];
+  const loads = runs.map((run) => runSuite(run, [...loadReasons(run), ...missingLoads([run])]));
   return document([...(disk.length === 0 ? [] : [suite('etcdmark disk', 'etcdmark.disk', disk)]), ...loads]);
-}
-
-function isOfDisk({ metric }: Case): boolean {
-  return metric.startsWith('disk.');
 }
 
 function runSuite(run: Run, cases: readonly Case[]): string {

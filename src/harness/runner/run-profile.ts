@@ -7,7 +7,7 @@ import { connectControl, type ControlClient } from '../cluster/control/index.ts'
 import { fullVolume, type Target } from '../cluster/index.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
-import { judgeRun } from '../judge/index.ts';
+import { runResult } from '../report/wording/run/result.ts';
 import { PARTIAL_EVERY_MS } from '../results/merged-series.ts';
 import {
   type Audit,
@@ -93,7 +93,7 @@ function runOf(parts: RunParts, startedAt: string, options: MeasureRunOptions): 
   const { command, environment, facts, disk, knee, profile, seed, target } = options;
   const hasFailed = parts.total.errors > 0 || target.failure() !== undefined;
   const full = hasFailed ? fullVolume(target) : undefined;
-  const judged = judgeRun({
+  const judged = runResult({
     schemaVersion: RUN_SCHEMA_VERSION,
     kind: 'run',
     id: `${startedAt.slice(0, 19).replaceAll(':', '-')}Z-${profile.name}-${seed}`,

@@ -1,11 +1,12 @@
 /** Results that hold several runs or probes. */
 import { UsageError } from '../../common/base/errors.ts';
-import { decisionOf, worstProbe } from '../judge/index.ts';
+import { worstProbe } from '../report/wording/probe.ts';
+import { assessmentDecision } from '../report/wording/run/result.ts';
 import type { Result, ResultOf } from '../report/index.ts';
 import { worstVerdict, type Probe, type Run, type Verdict } from '../results/run/index.ts';
 
 export function assessmentOf(runs: readonly Run[]): ResultOf<'assessment'> {
-  const decision = decisionOf(runs);
+  const decision = assessmentDecision(runs);
   return { schemaVersion: 1, kind: 'assessment', verdict: decision.verdict, decision, disk: runs[0]?.disk, runs };
 }
 

@@ -1,6 +1,52 @@
-/** Gives a probe of an earlier release the fields of today. */
-import type { Probe } from '../results/run/index.ts';
+/** Gives a probe of a release before 1.0 the checks of today. Those releases stored no check of the p99, or no doubt and no next step. */
+import { definedOf } from '../../common/base/defined.ts';
+import { CHECKS, judgeDisk, thresholdsFor } from '../judge/disk/checks.ts';
+import type { CheckId } from '../judge/disk/shapes.ts';
+import { DEFAULT_THRESHOLDS, isStall, judgedRung, WINDOW_S } from '../judge/index.ts';
+import { doubtText, NO_RESERVE, remedyText, wordedCheck } from '../report/wording/disk-checks.ts';
+import { type Check, isMeasured, type Probe } from '../results/run/index.ts';
 
 export function upgradedProbe(probe: Probe): Probe {
-  return probe;
+  const { verdict, next, checks = [] } = probe;
+  const isCurrent = checks[0]?.verdict === verdict && checks.some(({ id }) => id === 'wal-fsync');
+  // A pass can be without a next step in any release.
+  if (isCurrent && (next !== undefined || verdict === 'pass')) return probe;
+  const upgradedChecks = todaysChecks(probe);
+  return { ...probe, upgradedChecks, ...definedOf({ next: next ?? upgradedChecks[0]!.next }) };
+}
+
+/** The deciding one first, with the stored verdict. */
+function todaysChecks(probe: Probe): Check[] {
+  const { checks = [], verdict, decidedBy = 'wal-fsync' } = probe;
+  const p99 = p99Check(probe);
+  const all = checks.some(({ id }) => id === 'wal-fsync') ? checks : [...checks, p99];
+  const deciding = all.find(({ id }) => id === decidedBy) ?? p99;
+  return [{ ...deciding, verdict }, ...all.filter((check) => check !== deciding)].map((check): Check => {
+    if (check.verdict === 'pass') return check.id === 'stall' && isStall(check.measured ?? 0) ? { ...check, isWarning: true } : check;
+    if (check.verdict !== 'fail' || verdict !== 'fail') return { ...check, verdict: 'inconclusive', ...doubtAbout(check, probe) };
+    return { ...check, next: probe.warnings.find(({ isUnsafe }) => isUnsafe)?.next ?? usualRemedy(check) };
+  });
+}
+
+function p99Check(probe: Probe): Check {
+  const { walFsyncMs, budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value, band } = probe;
+  // A ladder judged its response times, and a probe without a WAL its commits.
+  const ofRecipe = isMeasured(walFsyncMs) ? judgedRung(probe.ladder ?? [])?.responseMs : probe.backendCommitMs;
+  const [check] = judgeDisk([{ walFsyncMs: ofRecipe ?? walFsyncMs }], { thresholds: thresholdsFor(budgetMs, probe.budget?.source) });
+  return wordedCheck({ ...check!, verdict: band === 'healthy' ? 'pass' : 'inconclusive', doubt: undefined, remedy: undefined });
+}
+
+function usualRemedy({ id }: Check): string | undefined {
+  return remedyText((Object.hasOwn(CHECKS, id) && CHECKS[id as CheckId].remedy) || 'faster-disk');
+}
+
+function doubtAbout(check: Check, probe: Probe): Pick<Check, 'doubt' | 'because' | 'next'> {
+  const doubted = (doubt: string, next: string | undefined): ReturnType<typeof doubtAbout> => ({ doubt, because: doubtText(doubt), next });
+  const obstacle = probe.warnings.find(({ rulesOutVerdict }) => rulesOutVerdict);
+  if (obstacle !== undefined) return doubted(obstacle.code, remedyText(obstacle.code) ?? obstacle.text);
+  const longer = `To decide, run etcdmark probe with --duration ${WINDOW_S / 60}m.`;
+  if (check.needed !== undefined && check.measured === undefined) return doubted('not-measured', longer);
+  const isOfTime = !['safety', 'size', 'iops', 'throughput'].includes(check.id);
+  const isFinal = !isOfTime || (probe.durationS ?? 0) >= WINDOW_S - 1 || probe.secondsToDecide === null;
+  return isFinal ? doubted('near-limit', `${NO_RESERVE} ${usualRemedy(check)}`) : doubted('few-samples', longer);
 }

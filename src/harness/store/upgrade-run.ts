@@ -1,7 +1,29 @@
-/** Gives a run of an earlier release the fields of today. */
-import type { Run } from '../results/run/index.ts';
+/** Gives a run of an earlier release the reasons, the cause and the advice of today. Its verdict stays. */
+import { definedOf } from '../../common/base/defined.ts';
+import { judgeRun } from '../judge/run/reasons.ts';
+import { wordedReason } from '../report/wording/run/reasons.ts';
+import { advised } from '../report/wording/run/result.ts';
+import type { Reason, Run } from '../results/run/index.ts';
 
 /** Its probe has been upgraded before. */
-export function upgradedRun(run: Run): Run {
-  return run;
+export function upgradedRun(stored: Run): Run {
+  if (stored.reasons?.every(({ row, note }) => row ?? note)) return stored;
+  const today = judgeRun(stored).map((ruling) => wordedReason(ruling, stored));
+  const reasons = stored.reasons?.map((reason) => withParts(reason, today)) ?? today;
+  const run = { ...stored, reasons };
+  const { cause, findings, recommendations } = advised(run);
+  const hasAdvice = stored.findings.length + stored.recommendations.length > 0;
+  return { ...run, ...definedOf({ cause: stored.cause ?? cause }), ...(!hasAdvice && { findings, recommendations }) };
+}
+
+/** Up to 1.0.0 a reason was stored as one text: `Errors: 3 (must be exactly 0). Why that is in doubt.` */
+const OF_LIMIT = /^([^\n]+?): ((?:(?!: ).)+?) \(((?:must|should) be [^)]+)\)\.\s*(.*)$/s;
+
+function withParts(reason: Reason, today: readonly Reason[]): Reason {
+  const { metric, verdict, text } = reason;
+  const [, name, value = '', limit = '', rest = text] = (!metric.startsWith('disk.') && OF_LIMIT.exec(text)) || [];
+  const row = name === undefined ? undefined : { name, value, limit };
+  // Releases before 1.0 stored no doubt.
+  const doubt = today.find((one) => one.metric === metric && one.verdict === verdict)?.doubt;
+  return { ...definedOf({ doubt, row, note: rest.replace(/^That is/, `${name} is`) || undefined }), ...reason };
 }

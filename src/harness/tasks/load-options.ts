@@ -14,7 +14,7 @@ import {
 } from '../cluster/index.ts';
 import { environmentOf } from '../host/environment.ts';
 import { hostTree, volumeFacts } from '../host/index.ts';
-import { reAdvise } from '../judge/index.ts';
+import { advised } from '../report/wording/run/result.ts';
 import { volumeOf } from '../probe/index.ts';
 import {
   clusterField,
@@ -274,7 +274,7 @@ async function loadNewTarget(
     ];
     const cluster = clusterField(statedCluster(args, [profile]), run.server.walFsyncMs.p50);
     const objects = objectsOf(profile, { reachedPerS: run.total.ratePerS });
-    return reAdvise({ ...run, ...cluster, warnings }, capacityFacts(run, objects));
+    return advised({ ...run, ...cluster, warnings }, capacityFacts(run, objects));
   } catch (error) {
     throw (error instanceof OperationError ? fullVolume(target) : undefined) ?? error;
   } finally {

@@ -41,7 +41,7 @@ import { ACCEPTANCE_OPTIONS } from './plan-file.ts';
 import { describedLoad } from './probed-load.ts';
 import { PEER_OPTIONS } from './target-options.ts';
 import { OF_LOAD, withDefaults, without } from './your-cluster.ts';
-import { judgeFioJobs } from '../judge/disk/fio.ts';
+import { fioResults } from '../report/wording/fio.ts';
 import { withPeers } from '../report/wording/settings.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
@@ -242,5 +242,5 @@ async function judgeFio(path: string, args: ProbeArguments, { signal }: TaskCont
   const isPiped = path === '-';
   const name = isPiped ? 'standard input' : path;
   const output = isPiped ? await readStandardInput(signal) : readUserText(path, '--from-fio');
-  return judgeFioJobs(parseFioOutput(output, name), name, args.budget ?? WAL_BUDGETS.etcd, args.confidence);
+  return fioResults(parseFioOutput(output, name), name, args.budget ?? WAL_BUDGETS.etcd, args.confidence);
 }

@@ -1,7 +1,9 @@
 /** `etcdmark advise`: gives advice on a stored run again, with facts that were unknown when it was measured. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { adviceForAll, commonFindings, reAdvise } from '../../judge/index.ts';
+import { adviceForAll } from '../../judge/index.ts';
+import { commonFindings } from '../../report/wording/run/findings.ts';
+import { advised } from '../../report/wording/run/result.ts';
 import { pasteText, SETTING_FORMATS } from '../../report/wording/settings-text.ts';
 import { WATCH_S } from '../../runner/try-timeouts.ts';
 import { assessmentOf, runsIn } from '../../store/bundles.ts';
@@ -42,12 +44,12 @@ export const adviseCommand = defineCommand({
       throw new UsageError(`${args.run} is a ${what}: advise needs a run`);
     }
     const facts = await peerFacts(args, context);
-    const advised = runsIn(stored).map((run) => reAdvise(run, facts));
-    const findings = commonFindings(advised.map((run) => ({ run, findings: run.findings })));
-    const recommendations = adviceForAll(advised.map((run) => run.recommendations));
+    const runs = runsIn(stored).map((run) => advised(run, facts));
+    const findings = commonFindings(runs);
+    const recommendations = adviceForAll(runs.map((run) => run.recommendations));
     if (args.verify) {
       protectLiveEtcd([{ kind: 'bundled' }], args, 'set TMPDIR to a directory on another disk');
-      const tried = await verifyTimeouts(advised[0]!, recommendations, context);
+      const tried = await verifyTimeouts(runs[0]!, recommendations, context);
       await print({ schemaVersion: 1, kind: 'advice', recommendations, tried, watchS: WATCH_S }, args, context);
       return EXIT.done;
     }

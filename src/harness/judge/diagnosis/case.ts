@@ -2,6 +2,9 @@
 import { instantMs } from '../../../common/base/instant.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { sum } from '../../results/stats/index.ts';
+import type { MeasuredRun, RunSample } from '../../results/run/index.ts';
+import type { Wait } from '../cpu-waits.ts';
+import type { DiskCheck } from '../disk/shapes.ts';
 import type { Ruling } from '../ruling.ts';
 import type { Thresholds } from '../thresholds.ts';
 import { addBuckets, longestMs, type Buckets } from '../../results/run/buckets.ts';
@@ -9,8 +12,11 @@ import { ofKind, type MemberEvent } from '../../results/diagnosis/events.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
 import type { Cause, MemberInfo } from '../../results/diagnosis/schema.ts';
 
+/** Only a run can blame its load generator, or etcd itself. */
+export type CauseKind = Cause | 'generator' | 'etcd';
+
 /** The record of a cause that need not be about one member. */
-export type FoundInCluster<Id extends string, Figures> = Ruling<Id, Readonly<Figures & { cause: Cause }>>;
+export type FoundInCluster<Id extends string, Figures> = Ruling<Id, Readonly<Figures & { cause: CauseKind }>>;
 
 export type Found<Id extends string, Figures = unknown> = FoundInCluster<Id, Figures & { member: string }>;
 
@@ -48,8 +54,34 @@ export interface Case {
   readonly limits: Thresholds;
   /** It is only a part of the time that was asked about. */
   readonly isEpisode?: boolean;
-  /** A load has shown that the cluster is too slow. */
-  readonly missesLimit?: boolean;
+  /** A run has shown that the cluster is too slow. The timeline then has only its slow seconds. */
+  readonly miss?: MissedLimit;
+}
+
+/** Where a request can wait. The places overlap. */
+export type Place = 'generator' | 'network' | 'wal' | 'apply' | 'read' | 'cpu';
+
+/** `slowMs` is the time to explain, and `samples` are those of the seconds that came near it. What was not measured is undefined. */
+export interface TimeSpent {
+  readonly slowMs: number;
+  /** A latency or a rate missed its limit. */
+  readonly isSlow: boolean;
+  readonly samples: readonly RunSample[];
+  readonly ms: Readonly<Record<Place, number | undefined>>;
+}
+
+export interface MissedLimit extends TimeSpent {
+  readonly run: MeasuredRun;
+  /** Whether a wait is long enough to be why requests were slow. */
+  readonly explains: (ms: number | undefined) => boolean;
+  /** Where the time went for which the run is only inconclusive. */
+  readonly doubted: Place | undefined;
+  readonly isStoppedAtQuota: boolean;
+  /** By member, over the whole run. */
+  readonly diskChecks: ReadonlyMap<string, readonly DiskCheck[]>;
+  readonly waits: readonly Wait[];
+  /** The case of all seconds. */
+  readonly whole: () => Case;
 }
 
 export const QUICKEST_SHARE = 0.05;

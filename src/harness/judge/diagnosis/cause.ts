@@ -1,18 +1,13 @@
-/**
- * Finds the causes of what went wrong in a timeline, and the one that explains it best.
- *
- * Each rule looks for one cause. The first in this order is the answer: what stops a member altogether, then a disk that missed a
- * limit, then what slows down only one part. A member without CPU time also syncs slowly, so that comes before its disk.
- */
+/** Finds the causes of what went wrong in a timeline or in a run, and the one that explains it best. */
 import type { Verdict } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import { caseOf, type Case } from './case.ts';
-import type { Cause } from '../../results/diagnosis/schema.ts';
+import { caseOf, type Case, type CauseKind, type Place } from './case.ts';
 import { absentMember, endedMember, memberWasDown, restartedMember, stoppedMember } from './causes/absence.ts';
 import { floodingClient, largeReads, slowLogins, slowWatcher } from './causes/clients.ts';
-import { busyMachine, crawlingMembers, starvedMember } from './causes/cpu.ts';
+import { busyMachine, crawlingMembers, limitedMember, shortOfCpu, starvedMember } from './causes/cpu.ts';
 import { corruptData, failingDisk } from './causes/damage.ts';
-import { doubtfulDisk, slowDisk } from './causes/disk.ts';
+import { doubtfulDisk, longSyncs, slowDisk } from './causes/disk.ts';
+import { addedLinks, distantGenerator, insideEtcd, lateGenerator, plannedFault } from './causes/load.ts';
 import { coldDatabases } from './causes/memory.ts';
 import { slowNetwork, slowRoundTrips, unreachablePeer } from './causes/network.ts';
 import { defragmentation, pausedMember } from './causes/pause.ts';
@@ -24,38 +19,62 @@ import { totalOf, TROUBLES } from '../../results/diagnosis/events.ts';
 import { allDisksPassed, memberDisks } from './member-disk.ts';
 import { unexplainedCounts, withoutCause, type NoCause } from './without-cause.ts';
 
-/** These are the answer whatever else happened. */
-const OUTAGES = [corruptData, failingDisk, failedStart, noSpace, wasFull, absentMember];
-
-/** These also make the syncs of their member slow. */
-const HOLD_UPS = [starvedMember, crawlingMembers, pausedMember];
-
-const RULES = [
-  restartedMember,
-  slowDisk,
-  coldDatabases,
-  floodingClient,
-  largeReads,
-  ...HOLD_UPS,
-  defragmentation,
-  slowNetwork,
-  busyMachine,
-  shortTimeouts,
-  earlierFailedStart,
-  endedMember,
-  stoppedMember,
-  unreachablePeer,
-  memberWasDown,
-  slowRoundTrips,
-  slowWatcher,
-  slowLogins,
-  nearQuota,
-  doubtfulDisk,
-];
+/**
+ * The one order of causes. What stops a member altogether comes first, and then what makes other things slow too. A run knows how slow
+ * it was, so a cause with `places` counts there only if one of them took half of that time.
+ */
+const ORDER = [
+  { rule: corruptData, isOutage: true },
+  { rule: failingDisk, isOutage: true },
+  { rule: failedStart, isOutage: true },
+  { rule: noSpace, isOutage: true },
+  { rule: wasFull, isOutage: true },
+  { rule: plannedFault },
+  { rule: absentMember, isOutage: true },
+  { rule: restartedMember },
+  { rule: limitedMember, places: ['cpu'], holdsUp: true },
+  { rule: slowDisk, places: ['wal', 'apply'] },
+  { rule: coldDatabases, places: ['apply', 'read'] },
+  { rule: floodingClient, places: ['read', 'apply', 'cpu'] },
+  { rule: largeReads },
+  { rule: lateGenerator, places: ['generator'] },
+  { rule: starvedMember, holdsUp: true },
+  { rule: crawlingMembers, holdsUp: true },
+  { rule: pausedMember, holdsUp: true },
+  { rule: defragmentation },
+  { rule: addedLinks, places: ['network'] },
+  { rule: slowNetwork, places: ['network'] },
+  { rule: distantGenerator },
+  { rule: shortOfCpu, places: ['cpu'], holdsUp: true },
+  { rule: busyMachine },
+  { rule: longSyncs, places: ['wal'] },
+  { rule: shortTimeouts },
+  { rule: earlierFailedStart },
+  { rule: endedMember },
+  { rule: stoppedMember },
+  { rule: unreachablePeer },
+  { rule: memberWasDown },
+  { rule: slowRoundTrips },
+  { rule: slowWatcher },
+  { rule: slowLogins },
+  { rule: nearQuota },
+  { rule: insideEtcd },
+  { rule: doubtfulDisk, places: ['wal'] },
+] as const;
 
 /** The records of all rules. */
-export type CauseRuling = FlatArray<NonNullable<ReturnType<(typeof OUTAGES | typeof RULES)[number]>>[], 1>;
-export type CauseRule = (context: Case) => CauseRuling | CauseRuling[] | undefined;
+export type CauseRuling = FlatArray<NonNullable<ReturnType<(typeof ORDER)[number]['rule']>>[], 1>;
+
+interface Row {
+  readonly rule: (context: Case) => CauseRuling | CauseRuling[] | undefined;
+  readonly places?: readonly Place[];
+  /** It is the answer whatever else happened. */
+  readonly isOutage?: true;
+  /** It also makes the syncs of its member slow. */
+  readonly holdsUp?: true;
+}
+
+const ROWS: readonly Row[] = ORDER;
 
 /** `episode` is the part of a long timeline in which it was found, if the whole time does not show it. */
 export type Explanation = (CauseRuling | NoCause) & { readonly episode?: Case & { readonly fromS: number } };
@@ -63,8 +82,9 @@ export type Explanation = (CauseRuling | NoCause) & { readonly episode?: Case & 
 /** Each cause once, the best explanation first. If there is none, the one record says whether all was well, or what is in doubt. */
 export function findCauses(context: Case): [Explanation, ...Explanation[]] {
   const whole = rankedCauses(context);
+  const outages = ROWS.filter(({ isOutage }) => isOutage).flatMap(({ rule }) => rule(context) ?? []);
   const episodes = worstEpisodes(context).map((one) => whole.find((all) => isSame(all, one)) ?? one);
-  const found = [...applyCauseRules(OUTAGES, context), ...episodes, ...whole];
+  const found = [...outages, ...episodes, ...whole];
   // A doubt of one rule does not hide the cause that a later one finds.
   const [first = found[0] ?? withoutCause(context), ...others] = found.filter(
     (one, i) => verdictOf(one.cause) === 'fail' && found.findIndex((other) => isSame(other, one)) === i,
@@ -72,11 +92,28 @@ export function findCauses(context: Case): [Explanation, ...Explanation[]] {
   return [first, ...others];
 }
 
-export function applyCauseRules(rules: readonly CauseRule[], context: Case): CauseRuling[] {
-  return rules.flatMap((rule) => rule(context) ?? []);
+/** What the rules find, the best explanation first. */
+export function rankedCauses(context: Case): CauseRuling[] {
+  const { miss, isEpisode } = context;
+  const all = ROWS.filter(({ isOutage }) => !(isOutage && isEpisode)).flatMap((row) =>
+    [row.rule(context) ?? []].flat().map((found) => ({ ...row, found })),
+  );
+  const isDoubted = ({ places }: Row): boolean => places !== undefined && places[0] === miss?.doubted;
+  const explaining = all
+    .filter((row) => isDoubted(row) || !miss || (row.places?.some((place) => miss.explains(miss.ms[place])) ?? true))
+    // An inconclusive run first names the time that keeps it from a verdict.
+    .sort((a, b) => Number(isDoubted(b)) - Number(isDoubted(a)));
+  const found = explaining.map((row) => row.found);
+  const disk = all.find((row) => row.found.id === 'slow-disk')?.found;
+  if (disk?.id !== 'slow-disk') return found;
+  const holdUps = explaining.flatMap((row) => (row.holdsUp ? row.found : []));
+  const others = found.filter((one) => one !== disk);
+  if (isConsequence(holdUps, context)) return [...others, { ...disk, doubt: 'consequence' }];
+  // A disk that failed a check is a cause even where something else took more time.
+  return found.includes(disk) ? found : [...others.filter(({ id }) => id !== 'doubtful-disk'), disk];
 }
 
-export function verdictOf(cause: Cause): Verdict {
+export function verdictOf(cause: CauseKind): Verdict {
   return cause === 'none' ? 'pass' : cause === 'unknown' ? 'inconclusive' : 'fail';
 }
 
@@ -90,19 +127,11 @@ function isSame(a: Explanation, b: Explanation): boolean {
   return a.cause === b.cause && a.member === b.member;
 }
 
-function rankedCauses(context: Case): CauseRuling[] {
-  const found = applyCauseRules(RULES, context);
-  const disk = found.find((one) => one.id === 'slow-disk');
-  if (disk === undefined || !isConsequence(context)) return found;
-  return [...found.filter((one) => one !== disk), { ...disk, doubt: 'consequence' }];
-}
-
 /** Whether every slow disk belongs to a member that was held up anyway. A pause explains a few long syncs, but not a slow p99. */
-function isConsequence(context: Case): boolean {
-  const holdUps = applyCauseRules(HOLD_UPS, context);
+function isConsequence(holdUps: readonly CauseRuling[], context: Case): boolean {
   return memberDisks(context).every(
-    ({ member, verdict, deciding }) =>
-      verdict !== 'fail' ||
+    ({ member, isFault, deciding }) =>
+      !isFault ||
       holdUps.some(
         (one) => one.member === member.info.name && (one.cause === 'cpu' || !deciding.includes('wal-fsync')),
       ),

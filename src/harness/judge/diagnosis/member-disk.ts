@@ -1,48 +1,53 @@
 /** The disk of one member, judged once for the cause, the check and the words "Not the disk". */
-import { addBuckets, countOver, latencyOfBuckets, longestMs } from '../../results/run/buckets.ts';
-import { type Buckets, quantileOverMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import { type Check, type Verdict, worstFirst } from '../../results/run/index.ts';
-import { judgeDisk } from '../disk/checks.ts';
-import { isStall } from '../disk/stalls.ts';
-import { type Window, windowsOf } from '../disk/windows.ts';
+import { addBuckets, type Buckets, latencyOfBuckets, quantileOverMs, quantileUnderMs } from '../../results/run/buckets.ts';
+import { type Verdict, worstFirst } from '../../results/run/index.ts';
+import { cpuWaits } from '../cpu-waits.ts';
+import { longestMs } from '../disk/bounds.ts';
+import { diskTimes, judgeMemberDisk } from '../disk/members.ts';
+import type { DiskCheck } from '../disk/shapes.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import type { Case, Observed } from './case.ts';
 import { PAUSE_MS } from './causes/absence.ts';
-import type { MemberSample } from '../../results/diagnosis/timeline.ts';
 import { isNear, longestOf, type MemberEvent, ofKind, totalOf } from '../../results/diagnosis/events.ts';
 
 type Percentile = 'slow-mean' | 'slow-p99' | 'quick-p99' | 'few-slow' | 'same-bucket';
 
-/** What the deciding check found. `boundsMs` are the first and the last bound that stalls exceeded. */
+/** What the deciding check found. */
 export type DiskFinding =
   | Ruling<Percentile, { readonly figure: 'syncs' | 'commits'; readonly times: Buckets; readonly needed: number }>
-  | Ruling<'long-sync', { readonly measured: number; readonly needed: number }>
-  | Ruling<'stalls', { readonly times: Buckets; readonly boundsMs: readonly number[] }>
+  | Ruling<'long-call' | 'write-wait', { readonly check: DiskCheck }>
   | Ruling<'logged-syncs', { readonly count: number }>;
 
 export interface MemberDisk {
   readonly member: Observed;
   readonly verdict: Verdict;
-  /** The checks with that verdict. */
+  /** It failed a check, or would have if its member had had it to itself. */
+  readonly isFault: boolean;
+  /** The checks with that verdict, and the first of them. A log has none. */
   readonly deciding: readonly string[];
+  readonly check: DiskCheck | undefined;
   readonly finding: DiskFinding;
   readonly worstMs: number;
   /** Slow commits that do not fail it. */
-  readonly warning?: Check | undefined;
+  readonly warning?: DiskCheck | undefined;
 }
 
 /** Fewer slow syncs can be a coincidence. */
 const LEAST_SLOW_SYNCS = 3;
 
+/** Many rules ask. */
+const judged = new WeakMap<Case, MemberDisk[]>();
+
 /** The worst first. A member of which no sync and no commit was seen is left out. */
 export function memberDisks(context: Case): MemberDisk[] {
-  const disks = context.members.flatMap((member) => diskOf(member, context) ?? []);
+  const disks = judged.get(context) ?? context.members.flatMap((member) => summarize(member, context) ?? []);
+  judged.set(context, disks);
   return worstFirst(disks.sort((a, b) => b.worstMs - a.worstMs));
 }
 
 /** Of the first member whose commits are slow, but do not fail it. */
-export function commitWarning(context: Case): Check | undefined {
+export function commitWarning(context: Case): DiskCheck | undefined {
   return memberDisks(context).find(({ warning }) => warning)?.warning;
 }
 
@@ -58,62 +63,64 @@ export function wasDisturbed({ answered }: Observed, { changes, events }: Case):
   return isLate || changes.length > 0;
 }
 
-function diskOf(member: Observed, context: Case): MemberDisk | undefined {
-  const { syncs, answered, info } = member;
-  const isDisturbed = wasDisturbed(member, context);
+function checksOf(member: Observed, context: Case): readonly DiskCheck[] {
+  const { answered, info } = member;
+  if (context.miss) return context.miss.diskChecks.get(info.name) ?? [];
   const limits = {
-    thresholds: isDisturbed ? context.limits : withTolerance(context.limits),
+    thresholds: wasDisturbed(member, context) ? context.limits : withTolerance(context.limits),
     isStrict: context.limits.slowApply.value <= context.limits.backendCommitP99.value,
     // Too short a timeout is a cause of its own, and no fault of the disk.
     timeouts: { electionTimeoutMs: Math.max(PAUSE_MS, info.local?.electionMs ?? info.electionMs ?? 0) },
   };
-  const slices = answered.map((sample) => ({ ...sample, fromS: sample.t - sample.seconds, toS: sample.t }));
-  // One of a night's many windows is near a limit by chance, so only those that fail count beside the whole time.
-  const failed = windowsOf(slices)
-    .map(({ slices, ...period }) => ({ ...period, ...timingsOf(slices), longestMs: null }))
-    .filter((window) => judgeDisk([window], limits)[0]?.verdict === 'fail');
-  const wholeTime = { ...timingsOf(answered), member: info.name };
-  const whole = judgeDisk([wholeTime], limits);
-  const found = (whole[0]?.verdict === 'fail' ? whole : judgeDisk([wholeTime, ...failed], limits)).map(
-    (check): Check => {
-      if (check.id !== 'stall' || check.verdict !== 'inconclusive') return check;
-      // The limit lies within a bucket. Of several syncs in there, one was at least close to it.
-      const isLikely = isDisturbed || countOver(syncs, check.measured!) >= LEAST_SLOW_SYNCS;
-      return isLikely && isStall(check.measured!) ? { ...check, verdict: 'fail' } : check;
-    },
-  );
-  const worstMs = Math.max(0, ...found.map(({ measured = 0 }) => measured));
+  const slices = answered.map(({ t, seconds, syncs, commits }) => ({ fromS: t - seconds, toS: t, syncs, commits }));
+  const { windows, ...whole } = diskTimes(slices, [limits]);
+  const counted = [whole, ...windows].map(({ walFsyncMs, backendCommitMs, heldUp, ...period }) => ({
+    ...period,
+    ...(walFsyncMs.count > 0 && { walFsyncMs, heldUp }),
+    ...(backendCommitMs.count > 0 && { backendCommitMs }),
+  }));
+  const longCalls = slices.flatMap(({ syncs, commits, ...period }) => {
+    const ms = longestMs(...[syncs, commits].map((times) => times && latencyOfBuckets(times)));
+    return ms ? { ...period, ms } : [];
+  });
+  return judgeMemberDisk({ member: info.name, windows: counted, longCalls, waits: cpuWaits(answered) }, limits);
+}
+
+function summarize(member: Observed, context: Case): MemberDisk | undefined {
+  const checks = checksOf(member, context);
+  const worstMs = Math.max(0, ...checks.map(({ measured = 0 }) => measured));
   const logged = loggedSyncs(member);
   if (logged.length > 0) {
     // A cut line has no duration.
     const { ms } = longestOf(logged)!;
     const finding = { id: 'logged-syncs', count: totalOf(logged), measured: ms } as const;
-    return { member, verdict: 'fail', deciding: ['stall'], finding, worstMs: Math.max(ms ?? PAUSE_MS, worstMs) };
+    const found = { verdict: 'fail', isFault: true, deciding: ['stall'], check: undefined } as const;
+    return { member, ...found, finding, worstMs: Math.max(ms ?? PAUSE_MS, worstMs) };
   }
-  const verdict = worstFirst(found)[0]?.verdict;
-  if (verdict === undefined) return undefined;
-  const deciding = found.filter((check) => check.verdict === verdict);
-  const told = deciding.find(({ id }) => id === 'wal-fsync') ?? deciding[0]!;
-  const { fromS, toS, needed = 0 } = told;
-  const during = slices.filter((one) => one.fromS >= (fromS ?? -Infinity) && one.toS <= (toS ?? Infinity));
-  const figure = told.id === 'wal-fsync' ? 'syncs' : 'commits';
-  const times = addBuckets(during.map((one) => one[figure]));
-  const finding: DiskFinding =
-    told.id === 'stall'
-      ? stallFinding(syncs, verdict, needed)
-      : { id: percentileFinding(times, verdict, needed), figure, times, needed, fromS, toS };
-  const warning = found.find(
-    ({ id, isWarning, measured }) => id === 'backend-commit' && isWarning && measured !== undefined,
-  );
-  return { member, verdict, deciding: deciding.map(({ id }) => id), finding, worstMs, warning };
+  const fault = checks.find(({ verdict, doubt }) => verdict === 'fail' || doubt === 'shared');
+  const check = fault ?? checks[0];
+  if (check === undefined) return undefined;
+  const deciding = checks.filter(({ verdict }) => verdict === check.verdict);
+  const told = deciding.find(({ id }) => id === 'wal-fsync') ?? check;
+  return {
+    member,
+    verdict: check.verdict,
+    isFault: fault !== undefined,
+    deciding: deciding.map(({ id }) => id),
+    check,
+    finding: findingFor(told, member),
+    worstMs,
+    warning: checks.find(({ id, isWarning, measured }) => id === 'backend-commit' && isWarning && measured !== undefined),
+  };
 }
 
-function timingsOf(samples: readonly MemberSample[]): Window {
-  const [walFsyncMs, backendCommitMs] = (['syncs', 'commits'] as const).map((figure) => {
-    const buckets = addBuckets(samples.map((sample) => sample[figure]));
-    return buckets.count > 0 ? latencyOfBuckets(buckets) : undefined;
-  });
-  return { walFsyncMs, backendCommitMs };
+function findingFor(check: DiskCheck, { answered }: Observed): DiskFinding {
+  const { id, verdict, fromS, toS, needed = 0 } = check;
+  if (id === 'stall' || id === 'write-wait') return { id: id === 'stall' ? 'long-call' : id, check, fromS, toS };
+  const during = answered.filter(({ t, seconds }) => t - seconds >= (fromS ?? -Infinity) && t <= (toS ?? Infinity));
+  const figure = id === 'wal-fsync' ? 'syncs' : 'commits';
+  const times = addBuckets(during.map((one) => one[figure]));
+  return { id: percentileFinding(times, check.outside ? 'fail' : verdict, needed), figure, times, needed, fromS, toS };
 }
 
 /** `--limit walFsyncDegradedP99=…` allows slower syncs as long as they do no harm. */
@@ -127,15 +134,6 @@ function percentileFinding(times: Buckets, verdict: Verdict, limitMs: number): P
   if (verdict === 'fail') return isOver ? 'slow-p99' : 'slow-mean';
   if ((quantileUnderMs(times, 0.99) ?? Infinity) <= limitMs) return 'quick-p99';
   return verdict === 'pass' || isOver ? 'few-slow' : 'same-bucket';
-}
-
-function stallFinding(times: Buckets, verdict: Verdict, needed: number): DiskFinding {
-  const longMs = times.bounds
-    .filter(({ count }) => count < times.count)
-    .map(({ leS }) => leS * 1_000)
-    .filter((ms) => ms >= DEFAULT_THRESHOLDS.heartbeatDefault.value);
-  if (verdict !== 'fail' || longMs.length === 0) return { id: 'long-sync', measured: longestMs(times), needed };
-  return { id: 'stalls', times, boundsMs: [...new Set([longMs[0]!, longMs.at(-1)!])] };
 }
 
 /** Heartbeats that were over a second late. etcd would have logged a sync that took so long, and did not. */

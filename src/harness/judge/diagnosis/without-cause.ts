@@ -1,5 +1,5 @@
 /** The answer if no rule finds a cause. It is `none` only if the data could have shown trouble, and shows none. */
-import type { Check } from '../../results/run/index.ts';
+import type { DiskCheck } from '../disk/shapes.ts';
 import { sum } from '../../results/stats/index.ts';
 import { earlierChanges, isWatched, median, names, type Case, type FoundInCluster } from './case.ts';
 import { isHeard, lastError, PAUSE_MS, silentS, type Silent } from './causes/absence.ts';
@@ -41,7 +41,9 @@ export type Doubt =
 export interface Healthy {
   /** The bound of the slowest p99 of the WAL syncs, if it is within the limit. */
   readonly syncUnderMs: number | undefined;
-  readonly commitWarning: Check | undefined;
+  readonly commitWarning: DiskCheck | undefined;
+  /** Members whose metrics have WAL syncs, but no commits. */
+  readonly withoutCommits: readonly string[];
   readonly unseenPeers: readonly string[];
   /** Stops with which a log ends. */
   readonly stops: readonly MemberEvent[];
@@ -75,6 +77,7 @@ export function withoutCause(context: Case): NoCause {
     syncUnderMs: underMs > 0 && underMs <= limits.walFsyncHealthyP99.value ? underMs : undefined,
     commitWarning: commitWarning(context),
     unseenPeers: unseenPeers(timeline),
+    withoutCommits: names(members.filter(({ syncs, answered }) => syncs.count > 0 && answered.every(({ commits }) => !commits))),
     // A log cannot show whether its member came back. A sample can.
     stops: members.flatMap(({ events, answered }) => {
       const stop = lastStop(events);

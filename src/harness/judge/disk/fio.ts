@@ -1,14 +1,14 @@
 /** Judges results of fio by the rules of a probe. */
-import { definedOf } from '../../../common/base/defined.ts';
-import { formatMs, PROBE_SCHEMA_VERSION } from '../../results/run/index.ts';
-import type { Check, Latency, Probe, Warning } from '../../results/run/index.ts';
+import { type Latency, type Probe, worstFirst } from '../../results/run/index.ts';
+import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import { heldUpMs, totalMs } from './bounds.ts';
 import { judgeDisk, thresholdsFor } from './checks.ts';
 import { highestP99Ms, latencyOfTimes, leastMedianMs, leastSamples, p99Bounds, percentileMs } from './fio-times.ts';
 import { FINEST_SAMPLES, type FioTimes, withPercentileAt } from './fio-times.ts';
-import { bandOf, sureVerdict, USUAL_CONFIDENCE } from './percentile.ts';
-import type { Doubt } from './shapes.ts';
-import { isStall, stallLimitMs } from './stalls.ts';
+import { sureVerdict } from './percentile.ts';
+import type { DiskCheck, Doubt } from './shapes.ts';
+import type { Window } from './windows.ts';
 
 export interface FioJob {
   readonly name: string;
@@ -26,111 +26,62 @@ export interface FioJob {
   readonly isUnbuffered?: boolean;
 }
 
-/** Why results can have no verdict, in short, by the code of their warning. */
-export const FIO_OBSTACLES: Readonly<Record<string, string>> = {
-  'fio-failed': 'fio ended with an error',
-  'fio-in-memory': 'no disk syncs so fast',
-  'fio-no-count': 'the number of samples is unknown',
-  'fio-no-maximum': 'the longest sync is unknown',
-  'fio-few-samples': 'there are too few samples',
-  'fio-slow-writes': 'a write and its sync together can be over the limit',
-  'fio-near-limit': 'the p99 is too close to the limit',
-};
+/** Why results can have no verdict. */
+export type FioObstacle =
+  | Ruling<'fio-failed', { job: FioJob }>
+  | Ruling<`fio-${'in-memory' | 'no-count' | 'no-maximum' | 'few-samples' | 'slow-writes' | 'near-limit'}`>;
 
-/** Source: errno(3). */
-const ERRORS: Readonly<Record<number, string>> = { 5: 'I/O error', 13: 'permission denied', 28: 'no space left' };
+export interface JudgedFio {
+  /** The deciding one first. */
+  readonly checks: readonly DiskCheck[];
+  readonly obstacle: FioObstacle | undefined;
+  /** With O_DIRECT or O_SYNC, a write does much of the work that the sync does for etcd. The slower of the two is shown. */
+  readonly shown: FioTimes;
+  readonly writesWaited: boolean;
+  readonly samples: number;
+  readonly longestMs: number;
+  readonly p99IntervalMs: Probe['p99IntervalMs'];
+}
 
 /** Source: assumed; a write of up to this size reaches the page cache in a fraction of this time. */
 const CACHED_WRITE = { mostBytes: 65_536, mostMs: 0.2 };
-/** The jobs without syncs that a warning names. */
-const MOST_NAMED_JOBS = 10;
 
 type Budget = NonNullable<Probe['budget']>;
 
-/** One probe for each job with syncs. Other jobs are load beside them, so their failure counts for all. */
-export function judgeFioJobs(
-  jobs: readonly FioJob[],
-  file: string,
-  budget: Budget,
-  confidence = USUAL_CONFIDENCE,
-): Probe[] {
-  const unjudged = jobs.filter(({ syncs }) => syncs === undefined);
-  const failedBeside = unjudged.find(({ error }) => error !== 0);
-  return jobs.flatMap((job, i): Probe[] => {
-    const { syncs, writes, version } = job;
-    if (syncs === undefined) return [];
-    const samples = job.samples ?? leastSamples(syncs);
-    // With O_DIRECT or O_SYNC, a write does much of the work that the sync does for etcd. The slower of the two is shown.
-    const showsWrites = writes !== undefined && p99Of(writes) > Math.max(p99Of(syncs), CACHED_WRITE.mostMs);
-    const shown = showsWrites ? writes : syncs;
-    const [low, high] = p99Bounds(shown, samples, confidence);
-    const longestMs = Math.max(syncs.maxMs ?? 0, writes?.maxMs ?? 0);
-    const obstacle = obstacleOf(job, syncs, job.error === 0 ? failedBeside : job, budget, confidence);
-    const isWaiting = writes !== undefined && (showsWrites || (writes.minMs ?? 0) >= budget.p99Ms);
-    // An excerpt has too little to weigh chance, so its percentiles count as they stand. Its obstacle rules out a pass.
-    const isExcerpt = job.samples === undefined || syncs.maxMs === undefined;
-    const weighing = isExcerpt ? { samples: FINEST_SAMPLES, confidence: 0 } : { samples, confidence };
-    const checks = checksOf(isWaiting ? writes : syncs, { ...weighing, longestMs, budget, obstacle });
-    const [worst] = checks as [Check];
-    const warnings: Warning[] = [];
-    if (obstacle && worst.doubt === obstacle.code) warnings.push({ ...obstacle, rulesOutVerdict: true });
-    if (isWaiting) warnings.push({ code: 'fio-writes-wait', text: waitText(writes, syncs) });
-    if (isStall(longestMs)) {
-      const call = longestMs === syncs.maxMs ? 'sync' : 'write';
-      const text = `The longest ${call} took ${formatMs(longestMs)}; a stall of ${formatMs(stallLimitMs())} can cost etcd its leader.`;
-      warnings.push({ code: 'fio-stall', text });
-    }
-    const [p50Ms, p999Ms] = [percentileMs(syncs, 50), percentileMs(syncs, 99.9)];
-    return [
-      {
-        schemaVersion: PROBE_SCHEMA_VERSION,
-        kind: 'probe',
-        path: jobs.length === 1 ? file : `${file}, job ${i + 1} (${job.name})`,
-        ...(job.durationMs !== undefined && { durationS: job.durationMs / 1000 }),
-        recipe: 'fio',
-        verdict: worst.verdict,
-        checks,
-        ...definedOf({
-          decidedBy: worst.verdict === 'fail' && worst.id === 'stall' ? worst.id : undefined,
-          next: worst.next,
-        }),
-        band: bandOf(p99Of(shown)),
-        walFsyncMs: latencyOfTimes(shown, job.samples),
-        p99IntervalMs: high === Infinity ? null : [low, high],
-        confidence,
-        budgetMs: budget.p99Ms,
-        budget,
-        ...(p50Ms !== undefined &&
-          p999Ms !== undefined && { fio: { version, samples, p50Ms, p99Ms: p99Of(syncs), p999Ms } }),
-        volume: { device: null, model: null, filesystem: null, mountOptions: null, rotational: null, class: null },
-        warnings: [...warnings, { code: 'from-fio', text: originText(job, unjudged) }],
-      },
-    ];
-  });
+/** Jobs without syncs are load beside the others, so their failure counts for all. */
+export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget, confidence: number): JudgedFio {
+  const { writes, syncs = { percentiles: [] } } = job;
+  const samples = job.samples ?? leastSamples(syncs);
+  const showsWrites = writes !== undefined && p99Of(writes) > Math.max(p99Of(syncs), CACHED_WRITE.mostMs);
+  const shown = showsWrites ? writes : syncs;
+  const writesWaited = writes !== undefined && (showsWrites || (writes.minMs ?? 0) >= budget.p99Ms);
+  const longestMs = Math.max(syncs.maxMs ?? 0, writes?.maxMs ?? 0);
+  const failed = [job, ...all.filter((one) => one.syncs === undefined)].find(({ error }) => error !== 0);
+  const obstacle = failed ? ({ id: 'fio-failed', job: failed } as const) : findObstacle(job, syncs, budget, confidence);
+  const doubts: Doubt[] = obstacle ? [{ code: obstacle.id, checks: ['wal-fsync'], rulesOut: ['pass', 'inconclusive'] }] : [];
+  // An excerpt has too little to weigh chance, so its percentiles count as they stand. Its obstacle rules out a pass.
+  const isExcerpt = job.samples === undefined || syncs.maxMs === undefined;
+  const [times, thresholds] = [writesWaited ? writes : syncs, thresholdsFor(budget.p99Ms, budget.source)];
+  const windows: Window[] = [
+    { walFsyncMs: countable(times, isExcerpt ? FINEST_SAMPLES : samples, budget.p99Ms), doubts },
+    ...(isExcerpt ? [] : [writeWait(times, samples, job, thresholds.writeWait.value)]),
+    ...(longestMs === 0 ? [] : [{ longestMs: [longestMs, longestMs] as const }]),
+  ];
+  const limits = { thresholds, confidence: isExcerpt ? 0 : confidence, isForecast: true };
+  const checks = windows.flatMap((window) => judgeDisk([window], limits));
+  const [low, high] = p99Bounds(shown, samples, confidence);
+  const p99IntervalMs: JudgedFio['p99IntervalMs'] = high === Infinity ? null : [low, high];
+  // More of fio's samples would tell no more about commits, so the probe decides what they leave open.
+  const advised = checks.map((one) => (one.doubt && !one.outside ? { ...one, remedy: 'fio-near-limit' } : one));
+  return { checks: worstFirst(advised), obstacle, shown, writesWaited, samples, longestMs, p99IntervalMs };
 }
 
-interface Judging extends Pick<Probe, 'confidence'> {
-  readonly samples: number;
-  readonly longestMs: number;
-  readonly budget: Budget;
-  readonly obstacle: Warning | undefined;
-}
-
-function checksOf(times: FioTimes, { samples, longestMs, budget, confidence, obstacle }: Judging): Check[] {
-  const doubts: Doubt[] = [];
-  if (obstacle) {
-    const { code, text } = obstacle;
-    doubts.push({
-      code,
-      checks: ['wal-fsync'],
-      rulesOut: ['pass', 'inconclusive'],
-      because: FIO_OBSTACLES[code]!,
-      next: text,
-    });
-  }
-  const walFsyncMs = countable(times, samples, budget.p99Ms);
-  const window = { walFsyncMs, longestMs: longestMs === 0 ? null : ([longestMs, longestMs] as const), doubts };
-  return judgeDisk([window], { thresholds: thresholdsFor(budget.p99Ms, budget.source), confidence, isForecast: true });
+function writeWait(times: FioTimes, samples: number, { durationMs = 0 }: FioJob, limitMs: number): Window {
+  const syncs = latencyOfTimes(withPercentileAt(times, Infinity), samples);
+  // fio syncs without a pause.
+  const spanMs = Math.max(durationMs, totalMs(syncs)[0]);
+  const [atLeastMs, atMostMs] = heldUpMs(syncs, limitMs, spanMs);
+  return { heldUp: { atLeastMs, atMostMs, spanS: spanMs / 1000 } };
 }
 
 /** Without a p99, the minimum stands for it. */
@@ -139,49 +90,21 @@ function countable(times: FioTimes, samples: number, limitMs: number): Latency {
   return { ...latency, mean: null, p99: latency.p99 ?? latency.min };
 }
 
-function p99Of(times: FioTimes): number {
+export function p99Of(times: FioTimes): number {
   return percentileMs(times, 99) ?? 0;
 }
 
-function waitText(writes: FioTimes, syncs: FioTimes): string {
-  const figure = p99Of(writes) > 0 ? `p99 ${formatMs(p99Of(writes))}` : `minimum ${formatMs(writes.minMs ?? 0)}`;
-  return `The writes waited, as with --direct or --sync: ${figure}. The syncs after them: p99 ${formatMs(p99Of(syncs))}.`;
-}
-
-function obstacleOf(
-  job: FioJob,
-  syncs: FioTimes,
-  failed: FioJob | undefined,
-  budget: Budget,
-  confidence: number,
-): Warning | undefined {
-  if (failed !== undefined) {
-    const meaning = ERRORS[failed.error] ?? 'see its output';
-    return {
-      code: 'fio-failed',
-      text: `Job '${failed.name}' ended with error ${failed.error} (${meaning}). Fix that, and run fio again.`,
-    };
-  }
-  if (isInMemory(job, syncs)) {
-    return {
-      code: 'fio-in-memory',
-      text: 'The syncs stayed in memory. Run fio with --directory on the disk for etcd, without --direct and --sync.',
-    };
-  }
-  if (job.samples === undefined)
-    return { code: 'fio-no-count', text: 'The count of samples is missing. Give all that fio printed.' };
-  if (syncs.maxMs === undefined)
-    return { code: 'fio-no-maximum', text: 'The maximum is missing. Give all that fio printed.' };
+function findObstacle(job: FioJob, syncs: FioTimes, budget: Budget, confidence: number): FioObstacle | undefined {
   const { samples, writes, isUnbuffered } = job;
+  if (isInMemory(job, syncs)) return { id: 'fio-in-memory' };
+  if (samples === undefined) return { id: 'fio-no-count' };
+  if (syncs.maxMs === undefined) return { id: 'fio-no-maximum' };
   const isWithin = (limitMs: number): boolean =>
     limitMs > 0 && sureVerdict(countable(syncs, samples, limitMs), limitMs, confidence) === 'pass';
   const writeMs = writes ? highestP99Ms(writes, samples, confidence) : isUnbuffered ? Infinity : 0;
   if (isWithin(budget.p99Ms - writeMs)) return undefined;
-  if (highestP99Ms(syncs, samples, confidence) === Infinity)
-    return { code: 'fio-few-samples', text: 'Run fio with a larger --size.' };
-  if (isWithin(budget.p99Ms))
-    return { code: 'fio-slow-writes', text: 'Run fio without --direct and --sync, or etcdmark probe on that disk.' };
-  return { code: 'fio-near-limit', text: 'fio keeps too few percentiles to decide. Run etcdmark probe on that disk.' };
+  if (highestP99Ms(syncs, samples, confidence) === Infinity) return { id: 'fio-few-samples' };
+  return { id: isWithin(budget.p99Ms) ? 'fio-slow-writes' : 'fio-near-limit' };
 }
 
 /** After a write with O_SYNC, a sync has nothing left to do on a real disk either. */
@@ -189,15 +112,4 @@ function isInMemory({ writes, bytesPerWrite = Infinity }: FioJob, syncs: FioTime
   const writeMs = (writes && leastMedianMs(writes)) ?? 0;
   if (bytesPerWrite <= CACHED_WRITE.mostBytes && writeMs > CACHED_WRITE.mostMs) return false;
   return (leastMedianMs(syncs) ?? p99Of(syncs)) * 1000 < DEFAULT_THRESHOLDS.implausibleSync.value;
-}
-
-function originText({ version, name, samples }: FioJob, unjudged: readonly FioJob[]): string {
-  return [
-    `These are results of ${version}, job '${name}'. The volume is unknown, and the samples are assumed to be independent.`,
-    samples === undefined ? 'Their number is a lower bound.' : [],
-    unjudged.slice(0, MOST_NAMED_JOBS).map((job) => `Job '${job.name}' has no syncs and is not judged.`),
-    unjudged.length > MOST_NAMED_JOBS ? `Nor are ${unjudged.length - MOST_NAMED_JOBS} more.` : [],
-  ]
-    .flat()
-    .join(' ');
 }

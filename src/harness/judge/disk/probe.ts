@@ -1,14 +1,14 @@
-/** Hands a measured probe to the checks, and stores what they say with one next step. */
+/** Hands a measured probe to the checks, and chooses what helps. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { type Check, clauseOf, type Latency, type Probe, type Warning, worstFirst } from '../../results/run/index.ts';
+import type { Band, Latency, Probe, Verdict } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { causeOf } from './cause.ts';
-import { type DiskLimits, judgeDisk, lacksSamples, NEXT, thresholdsFor } from './checks.ts';
+import { type DiskCause, diskCause } from './cause.ts';
+import { type DiskLimits, judgeDisk, lacksSamples, thresholdsFor } from './checks.ts';
 import { bandOf, sureVerdict } from './percentile.ts';
-import type { Measured } from './shapes.ts';
+import type { DiskCheck, Doubt, Measured } from './shapes.ts';
 import { longestProbedMs } from './stored.ts';
 import { roomFor, type VolumeFigures } from './volume.ts';
-import { cpuRemedy, doubtsOf, type Observations, probeWarnings } from './warnings.ts';
+import { doubtsFor, knownUnsafe, type Observations, type ProbeWarning, probeWarnings } from './warnings.ts';
 import { type Window, WINDOW_S } from './windows.ts';
 
 export interface MeasuredProbe {
@@ -24,8 +24,21 @@ export interface MeasuredProbe {
   readonly isLikeFio?: boolean;
 }
 
+export interface JudgedProbe {
+  /** The deciding one first. */
+  readonly checks: readonly [DiskCheck, ...DiskCheck[]];
+  readonly warnings: readonly ProbeWarning[];
+  readonly band: Band;
+  readonly cause: DiskCause | undefined;
+  readonly secondsToDecide: number | null | undefined;
+  /** A stall that would fail the disk, if the recipe counted it. */
+  readonly uncounted: DiskCheck | undefined;
+  /** What a pass did not see. */
+  readonly unseen: 'commits' | 'rare-stalls' | undefined;
+}
+
 /** Assumed: long enough for the burst credits of small cloud volumes to end. */
-const THOROUGH_S = 6 * WINDOW_S;
+export const THOROUGH_S = 6 * WINDOW_S;
 
 export function limitsOf(
   probe: Pick<Measured, 'budgetMs' | 'budget' | 'confidence' | 'isStrict' | 'liveEtcd'>,
@@ -36,44 +49,42 @@ export function limitsOf(
   return { thresholds: thresholdsFor(budgetMs, budget?.source), confidence, isStrict, isForecast };
 }
 
-export function judgeProbe(measured: MeasuredProbe): Probe {
+export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   const { document, observations, windows, hasOwnBudget, isLikeFio } = measured;
-  const warnings = [...document.warnings, ...probeWarnings(observations)];
-  const doubts = doubtsOf(warnings);
-  const longestMs = longestProbedMs(document);
+  const [warnings, unsafe, longestMs] = [probeWarnings(observations), knownUnsafe(observations), longestProbedMs(document)];
+  const doubts = doubtsFor(warnings.map(({ id }) => id)).map((doubt) => withLostTime(doubt, measured));
   const whole = {
     ...volumeFigures(document),
-    unsafe: warnings.find(({ isUnsafe }) => isUnsafe) ?? (document.plan && null),
+    unsafe: unsafe ?? (document.plan && null),
     longestMs: [longestMs, longestMs] as const,
   };
-  const subjects = [whole, ...windows.map((window) => ({ ...window, longestMs: null }))];
   const found = judgeDisk(
-    subjects.map((subject) => ({ ...subject, doubts })),
+    [whole, ...windows].map((subject) => ({ ...subject, doubts })),
     limitsOf(document),
   );
   const stall = isLikeFio ? found.find(({ id }) => id === 'stall') : undefined;
-  if (stall?.verdict === 'fail')
-    warnings.push({ code: 'stall', text: `${stall.text}. The fio test does not count that.` });
-  const advised = found
-    .filter((check) => check !== stall)
-    .map((check) => ({ check, ...adviceOn(check, measured, warnings) }));
-  const checks = advised.map(({ check, next }) => ({ ...check, ...definedOf({ next }) }));
-  const [worst] = checks as [Check];
+  const checks = found.filter((check) => check !== stall).map((check) => withRemedy(check, measured));
+  const worst = checks[0]!;
+  const isSlowAnyway = checks.some(({ id, verdict }) => verdict === 'fail' && id !== 'safety' && id !== 'size');
   const { measured: p99Ms = 0 } = checks.find(({ id }) => id === 'wal-fsync')!;
-  const told = worst.verdict === 'fail' ? advised.slice(0, 1) : advised;
   return {
-    ...document,
-    verdict: worst.verdict,
-    checks,
+    checks: [worst, ...checks.slice(1)],
+    warnings: warnings.map((one) => (one.id === 'cpu-wait' && isSlowAnyway ? { id: 'some-cpu-wait' } : one)),
     band: bandOf(p99Ms, hasOwnBudget ? thresholdsFor(document.budgetMs) : DEFAULT_THRESHOLDS),
-    ...definedOf({
-      decidedBy: worst.verdict === 'pass' || worst.id === 'wal-fsync' ? undefined : worst.id,
-      cause: told.find(({ cause }) => cause !== undefined)?.cause,
-      secondsToDecide: lacksSamples(worst) ? (isWhole(measured) ? null : WINDOW_S) : undefined,
-      next: worst.verdict === 'pass' ? nextAfterPass(checks, measured) : worst.next,
-    }),
-    warnings: warnings.map((one) => (one.code === worst.doubt ? { ...one, rulesOutVerdict: true } : one)),
+    cause: (worst.verdict === 'fail' ? [worst] : checks).find(({ cause }) => cause)?.cause,
+    secondsToDecide: lacksSamples(worst) ? (isWhole(measured) ? null : WINDOW_S) : undefined,
+    uncounted: stall?.verdict === 'fail' ? stall : undefined,
+    unseen: unseenBy(document),
   };
+}
+
+/** The waits of the probe and the stops of its machine add up. The larger of the two is named. */
+function withLostTime(doubt: Doubt, { observations, document }: MeasuredProbe): Doubt {
+  if (doubt.code !== 'cpu-wait' && doubt.code !== 'steal-time') return doubt;
+  const { cpuWaitShare, stolenShare } = observations;
+  const share = cpuWaitShare + stolenShare;
+  const code = stolenShare > cpuWaitShare ? 'steal-time' : doubt.code;
+  return { ...doubt, code, excuses: { share, totalMs: 1000 * share * (document.durationS ?? 0) } };
 }
 
 /** Only a size that was stated can fail a volume. */
@@ -93,57 +104,31 @@ function isWhole({ document, duration }: MeasuredProbe): boolean {
   return (partial ? durationS : Math.max(duration.givenS, durationS)) >= WINDOW_S - 1;
 }
 
-interface Advice {
-  readonly next?: string | undefined;
-  /** A clause. */
-  readonly cause?: string;
+/** Beside a running etcd, a probe may make no commits, but reads those of that etcd. */
+function unseenBy({ backendCommitMs, liveEtcd, load, durationS = 0 }: Measured): JudgedProbe['unseen'] {
+  if ((backendCommitMs ?? liveEtcd) === undefined) return 'commits';
+  return load !== undefined && durationS < THOROUGH_S - 1 ? 'rare-stalls' : undefined;
 }
 
-/** The table's next step, unless the probe knows a better one. */
-function adviceOn(check: Check, measured: MeasuredProbe, warnings: readonly Warning[]): Advice {
-  const { document, duration } = measured;
-  if (lacksSamples(check)) {
-    if (!isWhole(measured)) return { next: `To decide, probe for longer: ${duration.flag} ${WINDOW_S / 60}m` };
-    if (check.doubt === 'few-samples') return { next: 'To decide, probe at a higher rate.' };
-    const remedy = remedyFor(check, document, warnings);
-    return { ...remedy, next: `${NEXT.noReserve} ${remedy.next}` };
-  }
-  if (check.doubt === 'not-measured' && check.unit !== 'ms') {
-    if (document.liveEtcd) return { next: 'Probe a disk without etcd, or add --live-etcd-at-risk.' };
-    return { next: `To measure IOPS and throughput, probe for longer: ${duration.flag} 60s` };
-  }
-  const isSlow = check.unit === 'ms' && check.next !== undefined && check.doubt === undefined;
-  return isSlow ? remedyFor(check, document, warnings) : { next: check.next };
-}
-
-/** What helps against slow syncs or commits. A cause that was measured without enough CPU time is none. */
-function remedyFor(check: Check, document: Measured, warnings: readonly Warning[]): Advice {
-  const ofCpu = cpuRemedy(check, warnings);
-  const cause = ofCpu === undefined ? causeOf(document, check.needed!) : undefined;
-  if (cause === undefined) return { next: ofCpu ?? check.next };
-  return { cause: cause.text, next: check.isWarning ? `For faster commits, ${clauseOf(cause.next)}` : cause.next };
-}
-
-function nextAfterPass(checks: readonly Check[], { document, duration }: MeasuredProbe): string | undefined {
-  const afterWarnings = checks.flatMap(({ next }) => next ?? []);
-  if (afterWarnings.length > 0) return afterWarnings.join(' ');
-  const isShort = document.load !== undefined && (document.durationS ?? 0) < THOROUGH_S - 1;
-  return isShort ? `To catch rarer stalls: ${duration.flag} ${THOROUGH_S / 60}m` : undefined;
+/** The remedy of the table, unless the probe knows a better one. */
+function withRemedy(check: DiskCheck, measured: MeasuredProbe): DiskCheck & { readonly cause?: DiskCause | undefined } {
+  const { document, observations } = measured;
+  if (lacksSamples(check) && !isWhole(measured)) return { ...check, remedy: 'probe-longer' };
+  if (lacksSamples(check) && check.doubt === 'few-samples') return { ...check, remedy: 'higher-rate' };
+  if (check.doubt === 'not-measured' && check.unit !== 'ms')
+    return { ...check, remedy: document.liveEtcd ? 'disk-without-etcd' : 'measure-speed' };
+  if (check.unit !== 'ms' || check.remedy === undefined || check.outside) return check;
+  // A trait that was measured without enough CPU time is no cause.
+  const isBusy = observations.cpuWaitShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
+  const cause = isBusy ? undefined : diskCause(document, check);
+  return { ...check, cause, remedy: cause?.remedy ?? check.remedy, hasNoReserve: lacksSamples(check) };
 }
 
 /** What the syncs of a running etcd since its start say. Its commits can fail the disk, but a pass does not wait for more of them. */
 export function liveVerdict(
   timings: { readonly walFsyncMs: Latency; readonly backendCommitMs?: Latency },
-  probe: Pick<Measured, 'budgetMs' | 'confidence' | 'isStrict'>,
-): Probe['verdict'] {
-  const [worst] = judgeDisk([{ ...timings, longestMs: null }], limitsOf(probe));
+  probe: Pick<Probe, 'confidence' | 'isStrict'> & Pick<Measured, 'budgetMs'>,
+): Verdict {
+  const [worst] = judgeDisk([timings], limitsOf(probe));
   return worst!.verdict === 'fail' ? 'fail' : sureVerdict(timings.walFsyncMs, probe.budgetMs, probe.confidence);
-}
-
-/** The probe that stands for several jobs of fio. */
-export function worstProbe(probes: readonly Probe[]): Probe {
-  const [worst, ...others] = worstFirst(probes.toSorted((a, b) => (b.walFsyncMs.p99 ?? 0) - (a.walFsyncMs.p99 ?? 0)));
-  if (others.length === 0) return worst!;
-  const text = `This is the worst of ${probes.length} results. The others: ${others.map(({ path, verdict }) => `${path}: ${verdict}`).join('; ')}.`;
-  return { ...worst!, warnings: [...worst!.warnings, { code: 'other-jobs', text }] };
 }

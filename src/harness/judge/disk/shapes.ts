@@ -1,29 +1,47 @@
 /** What passes between the table of checks, its rules, and those who hand it figures. */
-import type { Check, Probe, Verdict } from '../../results/run/index.ts';
+import type { Probe, Verdict } from '../../results/run/index.ts';
+import type { Shortage } from '../cpu-waits.ts';
+import type { Ruling } from '../ruling.ts';
 
 export type CheckId =
   'safety' | 'size' | 'throughput' | 'iops' | 'stall' | 'wal-fsync' | 'backend-commit' | 'write-wait';
 
-/** A reason not to believe a figure. It can only make its own checks inconclusive. */
+/** Time that was lost: all together, at once, and as a share of the whole. */
+export type LostTime = Partial<Record<'totalMs' | 'longestMs' | 'share', number>>;
+
+/** A reason not to believe a figure. It can only make its own checks inconclusive. Its code is also that of its remedy. */
 export interface Doubt {
   readonly code: string;
   readonly checks: readonly CheckId[];
   readonly rulesOut: readonly Verdict[];
-  /** A clause. */
-  readonly because: string;
-  readonly next?: string | undefined;
+  /** It excuses a miss only if the limit can be met without this time. */
+  readonly excuses?: LostTime;
+  readonly shortage?: Shortage | undefined;
+  /** How many members shared the disk. */
+  readonly members?: number;
 }
 
-/** What a rule finds. `doubt` and `because` count only if the verdict is inconclusive. */
-export interface Found extends Pick<Check, 'verdict' | 'isWarning' | 'measured' | 'needed' | 'doubt' | 'because'> {
+/** What is known to keep synced data from being durable. */
+export type Unsafe = Ruling<'no-barrier', { option: string }> | Ruling<'no-flush', { flushes: number; syncs: number }>;
+
+/** What a rule finds. `doubt` counts only if the verdict is inconclusive. */
+export interface Found extends Pick<Ruling, 'measured' | 'needed' | 'doubt' | 'remedy'> {
+  readonly verdict: Verdict;
+  readonly isWarning?: true | undefined;
+  /** `needed` is what it should reach, and no limit. */
+  readonly isTarget?: boolean;
   readonly isSure?: boolean;
-  /** Tells which of two windows with the same p99 is worse. */
+  /** Of the samples, or of the time. */
   readonly slowShare?: number;
-  /** The words before a figure that is only a bound. */
-  readonly bound?: string;
-  readonly text?: string;
-  readonly next?: string | undefined;
+  /** The figure, or the share, is only a bound. */
+  readonly bound?: 'over' | 'up to';
+  /** By how much the limit was certainly missed. */
+  readonly excess?: LostTime;
+  readonly unsafe?: Unsafe;
 }
+
+/** `outside` is the doubt that did not come from the figure itself. `hasNoReserve`: more samples would not decide it. */
+export type DiskCheck = Ruling<CheckId, Found & { source: string; outside?: Doubt; hasNoReserve?: boolean }>;
 
 /** A probe before its verdict. */
 export type Measured = Omit<Probe, 'verdict' | 'band'> & { readonly budgetMs: number };

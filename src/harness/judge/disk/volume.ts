@@ -1,14 +1,13 @@
 /** Whether a volume is safe, and has the size and the speed that are needed, whatever its latency. */
 import { SEGMENT_BYTES } from '../../../common/api/limits.ts';
-import { definedOf } from '../../../common/base/defined.ts';
-import { formatCount, type MeasuredRun, type Resources, type Warning } from '../../results/run/index.ts';
-import type { Found } from './shapes.ts';
+import type { MeasuredRun, Resources } from '../../results/run/index.ts';
+import type { Found, Unsafe } from './shapes.ts';
 import type { Window } from './windows.ts';
 import { PAGE_BYTES } from './writes.ts';
 
 export interface VolumeFigures {
   /** What is known against it. Null if nothing is. No test can show more than that. */
-  readonly unsafe?: Omit<Warning, 'code'> | null | undefined;
+  readonly unsafe?: Unsafe | null | undefined;
   /** `sizeBytes` is what etcd can have of the volume. What is absent was not measured. */
   readonly has?: Partial<Resources>;
   /** With less it fails. */
@@ -33,7 +32,7 @@ export function judgeSize({ has, minimum, wantedBytes }: VolumeFigures): Found |
   const needed = Math.max(leastBytes ?? 0, wantedBytes ?? 0);
   if (measured === undefined) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
   const verdict = measured < (leastBytes ?? 0) ? 'fail' : 'pass';
-  return { verdict, measured, needed, ...(measured < needed && { isWarning: true }) };
+  return { verdict, measured, needed, ...(measured < needed && { isWarning: true, isTarget: verdict === 'pass' }) };
 }
 
 /** Source: on volumes with a known limit, the probe measured 78 to 90 % of it. */
@@ -47,45 +46,27 @@ export function judgeSpeed({ has = {}, minimum = {} }: VolumeFigures, key: 'iops
   // Writes of one page also wait for a limit of throughput, so too low a limit hides how many of them the volume allows.
   const { mibPerS = Infinity } = has;
   const isHidden = key === 'iops' && mibPerS < minimum.mibPerS! && measured * PAGE_BYTES >= (mibPerS * 2 ** 20) / 2;
-  return { verdict: verdict === 'fail' && isHidden ? 'inconclusive' : verdict, measured, needed, doubt: 'near-limit' };
+  const found = { measured, needed, doubt: 'near-limit', excess: { share: 1 - measured / (MEASURED_SHARE * needed) } };
+  return { ...found, verdict: verdict === 'fail' && isHidden ? 'inconclusive' : verdict };
 }
 
 export const DURABILITY = 'etcd documentation, "etcd API guarantees": durability';
 
 export function judgeSafety({ unsafe, doubts = [] }: VolumeFigures & Window): Found | undefined {
-  if (!unsafe && doubts.some(({ checks }) => checks.includes('safety'))) {
-    return { verdict: 'pass', text: 'Synced data may not be durable' };
-  }
-  if (unsafe === undefined) return undefined;
-  if (unsafe === null) return { verdict: 'pass', text: 'Nothing shows that syncs are ignored' };
-  const { text, title = text, next } = unsafe;
-  return { verdict: 'fail', text: title.replace(/\.$/, ''), ...definedOf({ next }) };
+  if (unsafe) return { verdict: 'fail', unsafe, remedy: unsafe.id };
+  return unsafe === null || doubts.some(({ checks }) => checks.includes('safety')) ? { verdict: 'pass' } : undefined;
 }
 
-const RISK = 'Unsafe: a power cut can lose acknowledged writes';
 /** Source: ext4(5), btrfs(5), and the kernel's documentation of f2fs and overlayfs. */
 const UNSAFE_OPTIONS = ['nobarrier', 'barrier=0', 'fsync_mode=nobarrier', 'volatile', 'fsync=volatile'];
 
 /** Undefined if the mount passes syncs on to the disk. */
-export function unsafeMount(options: readonly string[] = []): Omit<Warning, 'code'> | undefined {
+export function unsafeMount(options: readonly string[] = []): Unsafe | undefined {
   const option = options.find((one) => UNSAFE_OPTIONS.includes(one));
-  if (option === undefined) return undefined;
-  return {
-    isUnsafe: true,
-    text: `${RISK}, because the mount option ${option} keeps syncs from flushing the disk’s cache.`,
-    next: `Remove ${option} from /etc/fstab or the mount options of the volume, and mount it again.`,
-  };
-}
-
-/** `isCertain`: the kernel counts the flushes of this disk. */
-export function unflushed(flushes: number, syncs: number, isCertain: boolean): Omit<Warning, 'code'> {
-  const counted = flushes === 0 ? 'no flush' : `only ${formatCount(flushes)} flushes`;
-  const text = `The disk has a volatile write cache, but the kernel counted ${counted} during ${formatCount(syncs)} syncs.`;
-  const next = 'Turn syncs on in the filesystem and in the layers below it, such as sync=standard on ZFS.';
-  return isCertain ? { isUnsafe: true, text: `${RISK}. ${text}`, next } : { text };
+  return option === undefined ? undefined : { id: 'no-barrier', option };
 }
 
 /** The volume of members that were started for a run. */
-export function unsafeVolume({ target }: Pick<MeasuredRun, 'target'>): Omit<Warning, 'code'> | undefined {
+export function unsafeVolume({ target }: Pick<MeasuredRun, 'target'>): Unsafe | undefined {
   return unsafeMount(target.volume?.mountOptions?.split(','));
 }

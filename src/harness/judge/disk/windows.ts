@@ -1,6 +1,7 @@
 /** A disk is judged by its worst five minutes, because a bad period vanishes in the percentiles of a longer time. */
-import type { Latency } from '../../results/run/index.ts';
+import type { HeldUp, Latency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import type { Bounds } from './bounds.ts';
 import type { Doubt } from './shapes.ts';
 
 export const WINDOW_S = DEFAULT_THRESHOLDS.alertWindow.value;
@@ -20,9 +21,11 @@ export interface Window extends Partial<Period> {
   readonly member?: string | undefined;
   readonly walFsyncMs?: Latency | undefined;
   readonly backendCommitMs?: Latency | undefined;
+  /** A probe times it. Of a histogram, `heldUp` tells what it proves. */
   readonly writeWaitMs?: Latency | undefined;
-  /** The longest sync took between these; by default that of `walFsyncMs`. Null if another window speaks of the stalls. */
-  readonly longestMs?: readonly [number, number] | null | undefined;
+  readonly heldUp?: HeldUp | undefined;
+  /** The longest sync or commit. */
+  readonly longestMs?: Bounds | undefined;
   readonly doubts?: readonly Doubt[];
 }
 

@@ -1,6 +1,7 @@
 /** What goes wrong on a side of a gate only now and then. The test of the metrics takes such pairs for noise, so they are counted here. */
 import type { Latency, Verdict } from '../../results/run/index.ts';
 import { pShiftAbove } from '../../results/stats/index.ts';
+import { longestMs } from '../disk/bounds.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
@@ -39,8 +40,8 @@ export function faultOfAnswers({ total, operations, violations }: Answers): Faul
   return errorCodes.length > 0 ? { ...fault, kind: 'errors' } : undefined;
 }
 
-export function faultsOfMember(member: string, walFsyncMs: Latency | undefined, leaderChanges = 0): Fault[] {
-  const stall = judgeDisk([{ walFsyncMs }]).find(({ id }) => id === 'stall');
+export function faultsOfMember(member: string, syncsAndCommits: readonly Latency[], leaderChanges = 0): Fault[] {
+  const [stall] = judgeDisk([{ longestMs: longestMs(...syncsAndCommits) }]);
   const faults: Fault[] = leaderChanges > 0 ? [{ id: 'election', kind: 'election' }] : [];
   if (stall?.verdict !== 'fail') return faults;
   return [...faults, { id: 'stall', kind: 'stall', member, measured: stall.measured! }];

@@ -2,11 +2,11 @@
 import { figureAt, worstFirst, wrongAnswers, type Run, type Verdict } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
-import { judge, type Judgement } from '../run-reasons.ts';
+import { judgeRun, type RunRuling } from '../run/reasons.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { SAME_CAUSE_FACTOR } from './faults.ts';
 
-type Check = Judgement['reasons'][number];
+type Check = RunRuling & { readonly run: Run };
 /** Of the runs of one side, how many did not pass a check. */
 type Misses = readonly [missed: number, runs: number];
 
@@ -48,7 +48,7 @@ function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): 
 function missedChecks(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
   const { profile } = candidates[0]!;
   const [before, after] = [baselines, candidates].map((runs) =>
-    runs.map((run) => judge({ ...run, profile, partial: false }).reasons),
+    runs.map((run) => judgeRun({ ...run, profile, partial: false }).map((ruling): Check => ({ ...ruling, run }))),
   );
   const metrics = new Set([...after!, ...before!].flat().map(({ metric }) => metric));
   return [...metrics].flatMap((metric) => {

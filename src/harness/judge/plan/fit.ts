@@ -113,7 +113,7 @@ export function judgeFit(
 /** A probe that gave no answer may have measured too little speed as well. */
 function doubtsOf({ objection }: DiskModel): Doubt[] {
   if (objection?.verdict !== 'inconclusive') return [];
-  return [{ code: 'probe', checks: ['iops', 'throughput'], rulesOut: ['fail'], because: objection.text }];
+  return [{ code: 'probe', checks: ['iops', 'throughput'], rulesOut: ['fail'] }];
 }
 
 /** Its latency was measured under a load that needs as much. */

@@ -29,7 +29,7 @@ export function windowLog(limits: DiskLimits): WindowLog {
     const measured = FIGURES.filter((figure) => together[figure].totalCount > 0);
     const latencies = Object.fromEntries(measured.map((figure) => [figure, latencyFrom(together[figure])]));
     const fromS = (ended + 1 - slices.length) * WINDOW_STEP_S;
-    return worstWindows([...kept, { fromS, toS, ...latencies, longestMs: null }], limits);
+    return worstWindows([...kept, { fromS, toS, ...latencies }], limits);
   };
   return {
     add(figure, durationMs) {

@@ -95,7 +95,7 @@ export const member: Recipe = {
 
 function hiccupsOf(commitMs: Latency): NonNullable<Probe['hiccups']> {
   const { heartbeatDefault, backendCommitP99 } = DEFAULT_THRESHOLDS;
-  const from = ({ value }: Limit): number => slowCount(commitMs, value).surely;
+  const from = ({ value }: Limit): number => slowCount(commitMs, value)[0];
   return { count: from(heartbeatDefault), slowedCommits: from(backendCommitP99) };
 }
 

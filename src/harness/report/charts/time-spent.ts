@@ -1,10 +1,11 @@
-import { timeSpent, type TimeSpent } from '../../judge/index.ts';
+import type { Place } from '../../judge/diagnosis/case.ts';
+import { isMiss, timeSpent } from '../../judge/index.ts';
 import { formatMs, type Reason, type Run } from '../../results/run/index.ts';
 import { type Blocks, chart, table } from '../blocks.ts';
 import { LABEL, OWN_COLOUR } from './axes.ts';
 import { COLOUR } from './draw.ts';
 
-const PLACES: Readonly<Record<keyof TimeSpent['ms'], string>> = {
+const PLACES: Readonly<Record<Place, string>> = {
   generator: 'Waiting in the load generator',
   network: 'Network between the members',
   wal: 'WAL syncs',
@@ -17,7 +18,7 @@ const ROW_HEIGHT = 36;
 
 /** One bar for each place, side by side: they were not measured on the same request. */
 export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
-  const { slowMs, isSlow, ms } = timeSpent(run, reasons);
+  const { slowMs, isSlow, ms } = timeSpent(run, reasons.filter(isMiss).map(({ metric }) => metric));
   if (!isSlow) return undefined;
   const places = Object.entries(PLACES).map(([place, name]) => ({ name, ms: ms[place as keyof typeof ms] }));
   const longestMs = Math.max(...places.map((one) => one.ms ?? 0));

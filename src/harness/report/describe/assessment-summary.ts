@@ -1,5 +1,6 @@
 /** An assessment at a glance: one answer, the checks of the probe, a row for each load, and the settings. */
-import { decisionOf, loadVerdict } from '../../judge/index.ts';
+import { isOfProbe, loadVerdict } from '../../judge/index.ts';
+import { assessmentDecision } from '../wording/run/result.ts';
 import { countOf, formatMs, type Probe, type Recommendation, type Run, type Verdict } from '../../results/run/index.ts';
 import { type AnswerBlock, type CheckRow, type Item, worstMarksFirst } from '../blocks.ts';
 import type { ResultOf } from '../result.ts';
@@ -9,13 +10,13 @@ import { probeNotes, probeRows, probeSentence, testedText } from './probe-summar
 import { conditionsText, loadName, responseLimitMs } from './run-answer.ts';
 
 export function assessmentSummary(
-  { verdict, runs, decision = decisionOf(runs) }: ResultOf<'assessment'>,
+  { verdict, runs, decision = assessmentDecision(runs) }: ResultOf<'assessment'>,
   recommendations: readonly Recommendation[],
 ): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'settings' | 'notes' | 'next'>> {
   const probe = runs.find((run) => run.disk !== undefined)?.disk;
   // An earlier release stored no decision, and can have decided otherwise.
   const isDecided = decision.verdict === verdict;
-  const isByProbe = probe?.verdict === verdict && (decision.metric.startsWith('disk.') || !isDecided);
+  const isByProbe = probe?.verdict === verdict && (isOfProbe(decision) || !isDecided);
   const isSettled = verdict === 'pass' && probe?.verdict === 'inconclusive';
   const undecided = verdict === 'pass' ? runs.filter((run) => loadVerdict(run) !== 'pass') : [];
   const settled = [

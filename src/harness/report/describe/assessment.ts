@@ -1,13 +1,9 @@
 /** A disk and several loads on it: the answer, what to do, the loads, the disk. */
 import { UsageError } from '../../../common/base/errors.ts';
-import {
-  adviceForAll,
-  commonFindings,
-  judgementOf,
-  loadReasons,
-  loadVerdict,
-  sharedDiskText,
-} from '../../judge/index.ts';
+import { adviceForAll, loadReasons, loadVerdict, sharingMembers } from '../../judge/index.ts';
+import { sharedDiskText } from '../wording/disk-checks.ts';
+import { commonFindings } from '../wording/run/findings.ts';
+import { harmlessAdvice } from '../wording/run/result.ts';
 import {
   type Finding,
   formatCount,
@@ -26,7 +22,7 @@ import type { ReportOptions, ResultOf } from '../result.ts';
 import { actionsFor, remarks, settingsSection } from './advice.ts';
 import { assessmentSummary } from './assessment-summary.ts';
 import { paceText } from './pace.ts';
-import { joined, machineText, orDash, percentiles, reasonList, runAgain, whatToDo } from './parts.ts';
+import { ifKnown, joined, machineText, orDash, percentiles, reasonList, runAgain, whatToDo } from './parts.ts';
 import { budgetOf } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
@@ -37,9 +33,8 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
   const [first] = runs;
   if (first === undefined) throw new UsageError('a report needs at least one run');
   const probe = runs.find((run) => run.disk !== undefined)?.disk;
-  const judged = runs.map((run) => ({ run, ...judgementOf(run) }));
-  const findings = commonFindings(judged);
-  const recommendations = adviceForAll(judged.map((one) => one.recommendations));
+  const findings = commonFindings(runs);
+  const recommendations = adviceForAll(runs.map(harmlessAdvice));
   const machine = machineText(first.environment);
   const head = {
     subject: joined([machine, probe ? 'Is this disk good enough for etcd?' : 'Does this etcd carry the load?']),
@@ -127,7 +122,7 @@ function syncsText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefi
   const { diskModel, neighbour } = slowest.target;
   const sentences = [
     `WAL fsync p99 was ${formatMs(walFsyncMs.p99)} in the probe, and up to ${formatMs(slowest.server.walFsyncMs.p99)} in the members`,
-    sharedDiskText(slowest),
+    ifKnown(sharingMembers(slowest), sharedDiskText),
     diskModel && `Only the members were slowed down to ${diskModel}`,
     neighbour && `Only the members ran beside ${neighbour}`,
     'The members’ figure includes waits for a CPU, and is interpolated from a histogram',

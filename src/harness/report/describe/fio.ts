@@ -1,9 +1,9 @@
 /** The answer for results of fio. */
-import { formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
-import { ifKnown, joined } from './parts.ts';
+import { formatMs, type Probe } from '../../results/run/index.ts';
+import { joined } from './parts.ts';
 
 export function fioHeadline(probe: Probe, budgetMs: number): string {
-  const { verdict, walFsyncMs, durationS, warnings } = probe;
+  const { walFsyncMs, warnings } = probe;
   const textOf = (code: string): string | undefined => warnings.find((warning) => warning.code === code)?.text;
   const side = (walFsyncMs.p99 ?? Infinity) < budgetMs ? 'within' : 'over';
   return joined(
@@ -11,8 +11,6 @@ export function fioHeadline(probe: Probe, budgetMs: number): string {
       `fio measured a p99 of ${formatMs(walFsyncMs.p99 ?? 0)}, ${side} the limit of ${formatMs(budgetMs)}.`,
       textOf('fio-writes-wait'),
       textOf('fio-stall'),
-      verdict === 'pass' &&
-        ifKnown(durationS, (s) => `It watched for ${formatSeconds(s)}, and can have missed rarer stalls.`),
     ],
     ' ',
   );

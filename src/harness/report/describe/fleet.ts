@@ -1,6 +1,5 @@
 /** The disks of all members, or several StorageClasses: the answer, the ranking, the settings, the round trips, and each disk in full. */
 import type { Fleet, FleetHost } from '../../fleet/index.ts';
-import { nextStepOf } from '../../judge/index.ts';
 import { judgedLatency, liveEtcdTexts } from '../../probe/index.ts';
 import { countOf, formatBytes, formatMs, type Probe, type Verdict } from '../../results/run/index.ts';
 import {
@@ -171,7 +170,7 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, writeWaits }: Fl
   for (const { host, probe, warning } of hosts) {
     if (warning !== undefined) warn(`${host}: ${warning}.`);
     if (probe === undefined || probe.verdict === 'pass') continue;
-    reasons.push({ mark: probe.verdict, text: joined([`${host}: ${decidingText(probe)}.`, nextStepOf(probe)], ' ') });
+    reasons.push({ mark: probe.verdict, text: joined([`${host}: ${decidingText(probe)}.`, probe.next], ' ') });
   }
   const [slowest, fastest] = [writeWaits[0], writeWaits.at(-1)];
   if (slowest !== undefined && fastest !== undefined && slowest.p99Ms > 2 * fastest.p99Ms) {

@@ -96,7 +96,3 @@ export function speedText(run: Run): string | undefined {
 
 export const AND = new Intl.ListFormat('en-GB');
 export const OR = new Intl.ListFormat('en-GB', { type: 'disjunction' });
-
-export function capitalized(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}

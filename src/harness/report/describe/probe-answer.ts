@@ -1,5 +1,7 @@
 /** The verdict of a disk probe and its reasons, in words. */
-import { CHECKS, checksOf, DEFAULT_THRESHOLDS, isRemark, nextStepOf } from '../../judge/index.ts';
+import { capitalized } from '../../results/run/index.ts';
+import { checksOf, DEFAULT_THRESHOLDS, warningRole } from '../../judge/index.ts';
+import { checkNames } from '../wording/disk-checks.ts';
 import { judgedLatency, judgedName, liveEtcdTexts, recipeView } from '../../probe/index.ts';
 import {
   countOf,
@@ -13,7 +15,7 @@ import {
 } from '../../results/run/index.ts';
 import type { Item } from '../blocks.ts';
 import { fioHeadline } from './fio.ts';
-import { capitalized, ifKnown, joined, labelsOf, orDash } from './parts.ts';
+import { ifKnown, joined, labelsOf, orDash } from './parts.ts';
 import { capacityParts } from './probe-capacity.ts';
 
 /** The budget of a probe. Probes that do not store one were judged by the budget of etcd. */
@@ -46,7 +48,7 @@ export function probeVerdictLine(probe: Probe): string {
   const caveats = probe.warnings
     .filter(({ code }) => ['stall', 'not-linux', 'small-volume'].includes(code))
     .map(({ text }) => text);
-  const notes = joined([...caveats, nextStepOf(probe)], ' ');
+  const notes = joined([...caveats, probe.next], ' ');
   return joined([joined(parts, '; '), notes !== '' && notes], '. ');
 }
 
@@ -66,7 +68,8 @@ export function probeHeadline(probe: Probe): string {
 function probeAnswer(probe: Probe): string {
   const { verdict, cause } = probe;
   const [deciding] = checksOf(probe);
-  const opening = { pass: 'Yes.', fail: 'No.', inconclusive: `Cannot tell, because ${deciding.because}.` }[verdict];
+  const yes = isFioTest(probe) ? 'It passes fio’s test.' : 'Yes.';
+  const opening = { pass: yes, fail: 'No.', inconclusive: `Cannot tell, because ${deciding.because}.` }[verdict];
   if (probe.recipe === 'fio') return `${opening} ${fioHeadline(probe, budgetOf(probe))}`;
   const isByP99 = verdict === 'pass' || deciding.id === 'wal-fsync';
   const answer = isByP99
@@ -126,7 +129,7 @@ export function probeReasons(probe: Probe): Item[] {
   const interval = `; ${intervalText(probe)}, ${samplesText(probe)}`;
   const checks = checksOf(probe).map(({ id, verdict, isWarning, text, source }): Item => ({
     mark: isWarning ? 'warning' : verdict,
-    text: id === 'wal-fsync' ? `${text.replace(CHECKS[id].name, p99Name(probe))}${interval}.` : `${text}.`,
+    text: id === 'wal-fsync' ? `${text.replace(checkNames(id).name, p99Name(probe))}${interval}.` : `${text}.`,
     aside: `Source: ${source}.`,
   }));
   const warnings = probe.warnings
@@ -138,6 +141,15 @@ export function probeReasons(probe: Probe): Item[] {
     ...(recipeView(probe).reasons ?? []).map(({ verdict, text }) => ({ mark: verdict, text })),
     ...warnings,
   ];
+}
+
+export function isRemark({ code }: Probe['warnings'][number]): boolean {
+  return warningRole(code) === 'remark';
+}
+
+/** fio tests no commits, and its test counts for less than a probe. */
+export function isFioTest({ recipe }: Probe): boolean {
+  return recipe?.startsWith('fio') === true;
 }
 
 const POWER_LOSS =

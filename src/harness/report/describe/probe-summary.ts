@@ -1,5 +1,7 @@
 /** A probe at a glance: the answer, one row for each check, and the next step. */
-import { CHECKS, checksOf, isRemark, nextStepOf, ruleOf } from '../../judge/index.ts';
+import { capitalized } from '../../results/run/index.ts';
+import { CHECKS, checksOf } from '../../judge/index.ts';
+import { checkNames } from '../wording/disk-checks.ts';
 import { liveEtcdTexts, recipeView } from '../../probe/index.ts';
 import {
   besideLimit,
@@ -13,8 +15,8 @@ import {
   type Verdict,
 } from '../../results/run/index.ts';
 import { type AnswerBlock, type CheckRow, type Item, type Mark, MARKS, worstMarksFirst } from '../blocks.ts';
-import { capitalized, joined } from './parts.ts';
-import { neighbourText, p99Name } from './probe-answer.ts';
+import { joined } from './parts.ts';
+import { isFioTest, isRemark, neighbourText, p99Name } from './probe-answer.ts';
 
 export function probeSummary(
   probe: Probe,
@@ -24,7 +26,7 @@ export function probeSummary(
     text: probeSentence(probe),
     checks: probeRows(probe),
     notes: probeNotes(probe),
-    next: [joined([testedText(probe), nextStepOf(probe)], ' ')].filter(Boolean),
+    next: [joined([testedText(probe), probe.next], ' ')].filter(Boolean),
   };
 }
 
@@ -38,8 +40,9 @@ export function probeSentence(probe: Probe, verdict: Verdict = probe.verdict): s
   // A looser budget says nothing about etcd's own limit.
   const isOwnBudget = budget !== undefined && !budget.name.startsWith('etcd');
   const goal = plan ? 'the plan' : isOwnBudget ? `a budget of ${formatMs(budget.p99Ms)}` : 'etcd';
+  if (verdict === 'pass' && isFioTest(probe)) return `${path} passes fio’s test${goal === 'etcd' ? '' : ` for ${goal}`}${holds}`;
   if (verdict === 'pass') return `${path} ${goal === 'etcd' ? 'is good for' : 'meets'} ${goal}${holds}`;
-  if (verdict === 'fail') return `${path} ${ruleOf(id).fault} for ${goal}${holds}`;
+  if (verdict === 'fail') return `${path} ${checkNames(id).fault} for ${goal}${holds}`;
   return `${path} is inconclusive${holds}: ${because}`;
 }
 
@@ -78,11 +81,12 @@ function markOf({ verdict, isWarning }: Pick<Check, 'verdict' | 'isWarning'>): M
 
 function rowOf(probe: Probe, check: Check): CheckRow {
   const { id, verdict, measured, needed = 0, unit = 'ms', fromS, toS = 0 } = check;
-  const name = id === 'wal-fsync' ? p99Name(probe) : capitalized(ruleOf(id).name);
+  const name = id === 'wal-fsync' ? p99Name(probe) : capitalized(checkNames(id).name);
   if (id === 'safety') {
     const value = { pass: 'no fault seen', fail: 'unsafe', inconclusive: 'unknown' }[verdict];
     return { mark: verdict, name, value, limit: 'needs durable syncs' };
   }
+  if (check.row) return { mark: verdict, ...check.row };
   const format = (value: number): string => formatCheck(value, unit);
   const word =
     unit !== 'ms' ? 'needs' : id === 'backend-commit' && verdict === 'pass' && !probe.isStrict ? 'target' : 'limit';

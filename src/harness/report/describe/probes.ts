@@ -1,6 +1,6 @@
 /** Several disks, the best first. Of several probes of one disk, the newest is shown and the others are its history. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { longestProbedMs, nextStepOf } from '../../judge/index.ts';
+import { longestProbedMs } from '../../judge/index.ts';
 import { probeTimeouts } from '../wording/settings.ts';
 import { historyKey, judgedLatency } from '../../probe/index.ts';
 import { formatBytes, formatCount, formatMs, type Probe, worstVerdict } from '../../results/run/index.ts';
@@ -73,7 +73,7 @@ function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text'
     verdict: isChoice && passed < disks.length ? undefined : worstVerdict(disks.map(({ verdict }) => verdict)),
     text: isChoice ? `Use ${nameOf(best, disks)}: ${count}${passed > 1 ? ', and it is the fastest' : ''}` : count,
     checks,
-    next: [joined([testedText(best), nextStepOf(best)], ' ')].filter(Boolean),
+    next: [joined([testedText(best), best.next], ' ')].filter(Boolean),
   };
 }
 

@@ -1,5 +1,6 @@
 /** The verdict of a run in words. */
-import { isMiss, judgementOf, loadReasons, NOTHING_MEASURED, loadVerdict } from '../../judge/index.ts';
+import { isMiss, loadReasons, loadVerdict } from '../../judge/index.ts';
+import { NOTHING_MEASURED, withNext } from '../wording/run/reasons.ts';
 import { clusterText, formatBytes, formatMs, isMeasured } from '../../results/run/index.ts';
 import type { Reason, Run, RunCause } from '../../results/run/index.ts';
 import { type CheckRow, type Item, MARKS } from '../blocks.ts';
@@ -49,12 +50,14 @@ export function loadLine(run: Run): string {
 }
 
 export function runHeadline(run: Run): string {
-  const { headline, reasons, cause } = judgementOf(run);
-  const isCurrent = reasons[0]?.verdict === run.verdict;
-  if (isCurrent && run.total.scheduled > 0 && run.verdict === 'pass') return conditionsText(run) + handledText(run);
-  if (isCurrent && isExplained(reasons, cause)) return conditionsText(run) + missedText(run, cause);
+  const { verdict, reasons = [], cause, total } = run;
+  const opening = conditionsText(run);
+  const isCurrent = reasons[0]?.verdict === verdict;
+  if (isCurrent && total.scheduled > 0 && verdict === 'pass') return opening + handledText(run);
+  if (isCurrent && isExplained(reasons, cause)) return opening + missedText(run, cause);
+  const decided = verdict === 'pass' ? 'The disk is fast enough for etcd.' : reasons[0] && withNext(reasons[0]);
   const load = loadName(run) === run.profile.name ? '' : `${loadName(run)}: `;
-  return conditionsText(run) + load + headline;
+  return opening + load + (isCurrent ? decided! : `The verdict was ${verdict} when the run was measured.`);
 }
 
 /** A wrong answer, an unsafe volume or a failed probe is worse than a slow load, and says itself what to do. */
@@ -68,21 +71,13 @@ function missedText(run: Run, { cause, because }: RunCause): string {
   return `${outcome}${cause === 'unknown' ? ':' : ', because'} ${because}.`;
 }
 
-/** Reasons are stored as sentences, also by earlier releases: `Errors: 3 (must be exactly 0). Why that is in doubt.` */
-const OF_LIMIT = /^([^\n]+?): ((?:(?!: ).)+?) \(((?:must|should) be [^)]+)\)\.\s*(.*)$/s;
-
 /** A row for each limit, and a note for what a row cannot say. */
 export function limitRows(reasons: readonly Reason[]): { checks: CheckRow[]; notes: Item[] } {
-  const checks: CheckRow[] = [];
-  const notes = new Map<string, Item>();
-  for (const { metric, verdict, isWarning, text } of reasons) {
-    const mark = isWarning ? 'warning' : verdict;
-    const [, name, value = '', limit = '', rest = text] = (!metric.startsWith('disk.') && OF_LIMIT.exec(text)) || [];
-    if (name !== undefined) checks.push({ mark, name, value, limit });
-    // The sentence follows a row, which has to be named here.
-    if (rest !== '') notes.set(rest, { mark, text: rest.replace(/^That is/, `${name} is`) });
-  }
-  return { checks, notes: [...notes.values()] };
+  const marked = reasons.map((reason) => ({ ...reason, mark: reason.isWarning ? ('warning' as const) : reason.verdict }));
+  return {
+    checks: marked.flatMap(({ mark, row }) => (row ? { mark, ...row } : [])),
+    notes: marked.flatMap(({ mark, note: text }, i) => (text && marked.findIndex(({ note }) => note === text) === i ? { mark, text } : [])),
+  };
 }
 
 function handledText(run: Run): string {

@@ -1,6 +1,7 @@
 /** One run: the verdict, what to do, why, and the measurements behind it. */
-import { causeText } from '../../judge/findings/load.ts';
-import { isAside, judgementOf } from '../../judge/index.ts';
+import { isAside } from '../../judge/index.ts';
+import { causeText } from '../wording/run/findings.ts';
+import { harmlessAdvice } from '../wording/run/result.ts';
 import {
   clauseOf,
   formatMs,
@@ -35,21 +36,20 @@ import { isExplained, limitRows, runHeadline } from './run-answer.ts';
 import { runEvidence } from './run-evidence.ts';
 
 export function describeRun(run: Run, subject = run.profile.name): Blocks {
-  const { verdict, reasons, cause, findings, recommendations } = judgementOf(run);
+  const [{ verdict, reasons = [], cause, findings }, recommendations] = [run, harmlessAdvice(run)];
   // These are among the reasons.
   const warnings = (run.warnings ?? []).filter(({ code }) => !['cut-short', 'no-metrics', VOLUME_FULL].includes(code));
   const { checks, notes } = limitRows(reasons);
-  const [action, ...more] = isExplained(reasons, cause) ? cause.steps : [];
-  const headline = runHeadline(run);
+  const [action, ...more] = reasons[0]?.verdict === verdict && isExplained(reasons, cause) ? cause.steps : [];
   // A terminal shows only the text of a card.
   const asides = findings
     .filter((one) => isAside(one) && one.text !== action)
-    .map(({ settle, ...one }) => findingCard({ ...one, text: joined([one.text, settle], ' ') }));
+    .map(({ settle, ...one }) => findingCard({ ...one, text: joined([one.text, settle !== one.text && settle], ' ') }));
   return [
     answer({
       subject,
       verdict,
-      text: headline,
+      text: runHeadline(run),
       namesVerdict: true,
       partial: run.partial,
       second: action === undefined ? undefined : { text: `What to do: ${clauseOf(action)}` },
@@ -64,7 +64,7 @@ export function describeRun(run: Run, subject = run.profile.name): Blocks {
     cause &&
       section(
         'Why',
-        paragraph(joined([!headline.includes(cause.because) && `${causeText(cause)}.`, ...cause.evidence], ' ')),
+        paragraph(joined([action === undefined && `${causeText(cause)}.`, ...cause.evidence], ' ')),
         list(action === undefined ? cause.steps : more),
         timeSpentChart(run, reasons),
       ),

@@ -9,6 +9,7 @@ import { clusterText, formatInstant, targetText, wrongAnswers } from '../../resu
 import type { Run, Snapshot, StatedCluster } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import { FORMATS, ratioText } from './gate.ts';
+import { wordedReason } from './run/reasons.ts';
 import { worded, type Wording } from './wording.ts';
 
 type AnyReason = PairReason | NightReason;
@@ -82,7 +83,7 @@ const WORDS: Wording<AnyReason | AnyNote, string> = {
   },
   'lost-measurement': ({ metric }) => `A run of the candidate lacks a measurement that the baseline has: ${metric}.`,
   'missed-check': ({ verdict, worst: reason, baseline, candidate }) =>
-    `${verdict === 'pass' ? 'As in the baseline: ' : ''}${reason.text} Runs that did not pass this check: candidate ${candidate.join(' of ')}, baseline ${baseline.join(' of ')}.`,
+    `${verdict === 'pass' ? 'As in the baseline: ' : ''}${wordedReason(reason, reason.run).text} Runs that did not pass this check: candidate ${candidate.join(' of ')}, baseline ${baseline.join(' of ')}.`,
 
   'one-pair': () =>
     'One pair of runs cannot show whether a difference is noise. Name at least five pairs, or use etcdmark gate.',

@@ -88,7 +88,7 @@ const FAULT: Wording<Fault, string> = {
   'wrong-answer': ({ message }) => `gave a wrong answer: ${message}`,
   'failed-requests': ({ failed, scheduled, errorCodes }) =>
     `failed ${failed} of ${scheduled} requests: ${errorCodes.join(', ') || 'not sent'}`,
-  stall: ({ member, measured }) => `stalled: a WAL fsync of ${member} took over ${formatMs(measured)}`,
+  stall: ({ member, measured }) => `stalled: a WAL fsync or commit of ${member} took over ${formatMs(measured)}`,
   election: () => 'lost its leader under load',
 };
 

@@ -39,6 +39,10 @@ const JUDGED = {
   /** Why it is inconclusive: a code, and a clause. */
   doubt: z.string().optional(),
   because: z.string().optional(),
+  /** Its figure beside its limit, in words. A check has it only if its figure is not `measured`. */
+  row: storedObject({ name: z.string(), value: z.string(), limit: z.string() }).optional(),
+  /** What helps: a code, and a sentence. */
+  remedy: z.string().optional(),
   next: z.string().optional(),
 };
 
@@ -47,7 +51,13 @@ export const CheckSchema = storedObject({ id: z.string(), ...JUDGED, source: z.s
 export type Check = z.infer<typeof CheckSchema>;
 
 /** The same for one figure of a Run, by its path. */
-export const ReasonSchema = storedObject({ metric: z.string(), name: z.string().optional(), ...JUDGED });
+export const ReasonSchema = storedObject({
+  metric: z.string(),
+  name: z.string().optional(),
+  ...JUDGED,
+  /** What its row cannot say. */
+  note: z.string().optional(),
+});
 export type Reason = z.infer<typeof ReasonSchema>;
 
 /** What decided an assessment: a reason of one of its loads, or else of its probe. */

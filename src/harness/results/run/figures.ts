@@ -62,6 +62,10 @@ export function clauseOf(sentence: string): string {
   return sentence.charAt(0).toLowerCase() + sentence.slice(1);
 }
 
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
 /** A value in the unit of its field or threshold. */
 export function formatQuantity(value: number, unit = ''): string {
   const format = { ms: formatMs, s: formatSeconds, bytes: formatBytes, '/s': formatRate, '': formatNumber };

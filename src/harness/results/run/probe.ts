@@ -337,12 +337,15 @@ export const ProbeSchema = storedObject({
   writeWaitMs: LatencySchema.optional(),
   /** What was judged, the worst first. */
   checks: z.array(CheckSchema).optional(),
+  /** Added when a probe of a release before 1.0 is read: its checks in today's shape. */
+  upgradedChecks: z.array(CheckSchema).optional(),
   /** The id of the check that decided against a pass; absent if the p99 decided. */
   decidedBy: z.string().optional(),
   /** What to do now. */
   next: z.string().optional(),
-  /** Why the disk missed a limit, as a clause. */
+  /** Why the disk missed a limit: a clause, and a code. */
   cause: z.string().optional(),
+  causeCode: z.string().optional(),
   /** The time of the write before each sync. */
   writeMs: LatencySchema.optional(),
   backendCommitMs: LatencySchema.optional(),

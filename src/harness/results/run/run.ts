@@ -22,6 +22,8 @@ export type Bottleneck = z.infer<typeof BottleneckSchema>;
 /** Why a run missed a limit: a cause of a diagnosis, or the load generator. `because` is a clause. */
 const RunCauseSchema = storedObject({
   cause: z.string(),
+  /** Tells causes of one kind apart, such as `cpu-limit` and `steal-time`. */
+  code: z.string().optional(),
   member: z.string().optional(),
   because: z.string(),
   evidence: z.array(z.string()),
@@ -215,6 +217,8 @@ const RunEventSchema = storedObject({
   kind: z.enum(EVENT_KINDS),
   member: z.string().optional(),
   durationMs: z.number().nonnegative().optional(),
+  /** A `slow-fsync` is that of the WAL, unless this says otherwise. */
+  call: z.literal('commit').optional(),
   text: z.string(),
 });
 export type RunEvent = z.infer<typeof RunEventSchema>;
@@ -227,7 +231,7 @@ const MemberSampleSchema = storedObject({
   member: z.string(),
   metrics: z.record(z.string(), z.number()),
 });
-export type MemberSample = z.infer<typeof MemberSampleSchema>;
+export type RunSample = z.infer<typeof MemberSampleSchema>;
 
 const WatchStatsSchema = storedObject({
   events: count,
@@ -236,7 +240,11 @@ const WatchStatsSchema = storedObject({
   deliveryMs: LatencySchema,
 });
 
-const SYNCS = { walFsyncMs: LatencySchema, backendCommitMs: LatencySchema };
+/** For how long a write would have waited 150 ms or more for the WAL, and of what time, if that is known. */
+const HeldUpSchema = storedObject({ atLeastMs: duration, atMostMs: duration, spanS: seconds.optional() });
+export type HeldUp = z.infer<typeof HeldUpSchema>;
+
+const SYNCS = { walFsyncMs: LatencySchema, backendCommitMs: LatencySchema, heldUp: HeldUpSchema.optional() };
 
 /** The members' own metrics over the run; null if they were not available. */
 const ServerStatsSchema = storedObject({

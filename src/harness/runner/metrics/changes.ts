@@ -1,16 +1,17 @@
 /** What happened in the members between two readings: samples for charts, events for the timeline, totals for the Run. */
 import type { ValueName, HistogramName } from '../../cluster/metrics/names.ts';
-import { DEFAULT_THRESHOLDS, windowsOf, worstWindows } from '../../judge/index.ts';
+import { longestMs } from '../../judge/disk/bounds.ts';
+import { diskTimes } from '../../judge/disk/members.ts';
+import { isStall } from '../../judge/index.ts';
 import {
   type Latency,
-  type MemberSample,
+  type RunSample,
   type RunEvent,
   type ServerStats,
   slowestOf,
 } from '../../results/run/index.ts';
 import {
   addBuckets,
-  type Buckets,
   latencyOfBuckets,
   longestMs as longestOverMs,
   quantileMs,
@@ -49,7 +50,7 @@ export function sampleBetween(
   after: Reading,
   t: number,
   processors: number | undefined,
-): MemberSample {
+): RunSample {
   const metrics: Record<string, number> = { ...after.answers };
   const change = changeBetween(before, after);
   const { seconds, values } = change;
@@ -112,10 +113,8 @@ function addDurations(metrics: Record<string, number>, name: HistogramName, chan
 export function eventsBetween(before: Reading, after: Reading, t: number): RunEvent[] {
   const events: RunEvent[] = [];
   const { member } = after;
-  const add = (kind: RunEvent['kind'], text: string, durationMs?: number): void => {
-    events.push({ t, kind, member, text, ...(durationMs === undefined ? {} : { durationMs }) });
-  };
-  const { values, walFsync } = changeBetween(before, after);
+  const add = (kind: RunEvent['kind'], text: string): void => void events.push({ t, kind, member, text });
+  const { values, walFsync, backendCommit } = changeBetween(before, after);
   if ((values.leaderChanges ?? 0) > 0) add('leader-change', 'has a new leader');
   if (before.values.hasLeader === 1 && after.values.hasLeader === 0) add('leader-change', 'has no leader');
   const compacted = after.values.compactedRevision;
@@ -123,19 +122,12 @@ export function eventsBetween(before: Reading, after: Reading, t: number): RunEv
     add('compaction', `compacted to revision ${compacted}`);
   }
   if (before.values.defragging !== 1 && after.values.defragging === 1) add('defrag', 'started to defragment');
-  const slowestMs = walFsync && longestMs(walFsync);
-  // A leader that syncs this long can miss a heartbeat.
-  if (slowestMs !== undefined && slowestMs > DEFAULT_THRESHOLDS.heartbeatDefault.value) {
-    add('slow-fsync', `a sync took up to ${Math.round(slowestMs)} ms`, slowestMs);
+  for (const [times, call] of [[walFsync, undefined], [backendCommit, 'commit']] as const) {
+    const [, durationMs] = longestMs(times && latencyOfBuckets(times)) ?? [0, 0];
+    const text = `a ${call ?? 'sync'} took up to ${Math.round(durationMs)} ms`;
+    if (isStall(durationMs)) events.push({ t, kind: 'slow-fsync', member, text, durationMs, ...(call && { call }) });
   }
   return events;
-}
-
-/** At most the bound of its bucket, and at most what the others leave of the sum. */
-function longestMs({ bounds, sumS, count }: Buckets): number {
-  const top = bounds.findIndex((bound) => bound.count === count);
-  const leastSumS = sum(bounds.slice(1, top + 1).map((bound, i) => (bound.count - bounds[i]!.count) * bounds[i]!.leS));
-  return 1_000 * Math.min(bounds[top]?.leS ?? Infinity, (bounds[top - 1]?.leS ?? 0) + Math.max(0, sumS - leastSumS));
 }
 
 /**
@@ -148,17 +140,11 @@ export function serverStats(readings: Iterable<readonly Reading[]>, operations: 
   const between = (name: HistogramName, some: readonly Change[]): Latency =>
     latencyOfBuckets(addBuckets(some.flatMap((step) => step[name] ?? [])));
   // A slow disk makes fewer syncs, so it would disappear in the sum of all members.
-  const syncsIn = (some: readonly Change[]): Pick<ServerStats, 'walFsyncMs' | 'backendCommitMs'> => ({
-    walFsyncMs: between('walFsync', some),
-    backendCommitMs: between('backendCommit', some),
-  });
   const disks = members.map((list, i) => {
     const secondOf = (at: number): number => (list[at]!.atMs - list[0]!.atMs) / 1_000;
-    const slices = steps[i]!.map((step, at) => ({ ...step, fromS: secondOf(at), toS: secondOf(at + 1) }));
-    const windows = windowsOf(slices).map(({ slices, ...period }) => ({ ...period, ...syncsIn(slices) }));
-    const measured = windows.filter(({ walFsyncMs }) => walFsyncMs.count > 0);
-    const worst = [...new Set([false, true].flatMap((isStrict) => worstWindows(measured, { isStrict })))];
-    return { name: list[0]!.member, ...syncsIn(steps[i]!), ...(worst.length > 0 && { windows: worst }) };
+    const slices = steps[i]!.map(({ walFsync, backendCommit }, at) => ({ fromS: secondOf(at), toS: secondOf(at + 1), syncs: walFsync, commits: backendCommit }));
+    const { windows, ...whole } = diskTimes(slices, [{ isStrict: false }, { isStrict: true }]);
+    return { name: list[0]!.member, ...whole, ...(windows.length > 0 && { windows }) };
   });
   const changes = (name: ValueName): number[] =>
     steps.flatMap((ofMember) => sumIfKnown(ofMember.flatMap(({ values }) => values[name] ?? [])) ?? []);

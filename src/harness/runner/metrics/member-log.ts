@@ -1,7 +1,7 @@
 /** What a run keeps of the members' metrics and events. It does not grow with the length of the run. */
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
 import { MOST_SERIES_POINTS } from '../../results/merged-series.ts';
-import type { MemberSample, RunEvent } from '../../results/run/index.ts';
+import type { RunSample, RunEvent } from '../../results/run/index.ts';
 import { eventsBetween, sampleBetween } from './changes.ts';
 
 const MOST_EVENTS_OF_A_KIND = 200;
@@ -61,8 +61,8 @@ export class MemberLog {
     return [...this.eventsByKind.values()].flat().sort((a, b) => a.t - b.t);
   }
 
-  samples(): MemberSample[] {
-    const between = (before: Reading, after: Reading, isFirst: boolean): MemberSample => {
+  samples(): RunSample[] {
+    const between = (before: Reading, after: Reading, isFirst: boolean): RunSample => {
       const spanS = Math.round((after.atMs - before.atMs) / 1_000);
       const sample = sampleBetween(before, after, this.secondOf(after.atMs), this.processorsPerMember);
       // The first reading is from before the load.

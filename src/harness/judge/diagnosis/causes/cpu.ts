@@ -5,33 +5,61 @@ import { isWatched, median, type Case, type Found, type Observed } from '../case
 import { countOver, quantileOverMs } from '../../../results/run/buckets.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { ofKind } from '../../../results/diagnosis/events.ts';
+import { cpuShortage, cpuWaits, type Shortage } from '../../cpu-waits.ts';
 import { wasHeard } from './absence.ts';
 import { syncsQuickly } from './disk.ts';
 
 export type CpuCause =
-  | Found<'throttled-member' | 'waiting-member' | 'slow-answers', { measured: number }>
+  | Found<Shortage['id'], { shortage: Shortage }>
+  | Found<'waiting-member' | 'slow-answers', { measured: number }>
   | Found<'crawling-member', { lateHeartbeats: number }>
   | Found<'busy-machine', { measured: number; readMs: number }>;
 
-export function starvedMember({ members, changes, limits, missesLimit = false }: Case): CpuCause | undefined {
-  const quickestMs = quickestAnswerMs(members);
+export function limitedMember(context: Case): CpuCause | undefined {
+  return shortOf(context, (id) => id === 'cpu-limit');
+}
+
+/** Without the time of a miss to explain, the many short waits of a healthy etcd prove nothing, but stops of its machine do. */
+export function shortOfCpu(context: Case): CpuCause | undefined {
+  return shortOf(context, (id) => (context.miss ? id !== 'cpu-limit' : id === 'steal-time'));
+}
+
+function shortOf(context: Case, isWanted: (id: Shortage['id']) => boolean): CpuCause | undefined {
+  const { miss, members, limits } = context;
+  const isHeavy = ({ share }: Shortage, member: Observed): boolean => 100 * share > limits.cpuDenied.value && suffers(member, context);
+  const [shortage] = members
+    .flatMap((member) => {
+      const found = cpuShortage(miss ? miss.waits.filter((wait) => wait.member === member.info.name) : cpuWaits(member.answered));
+      return found && isWanted(found.id) && (miss || isHeavy(found, member)) ? found : [];
+    })
+    .sort((a, b) => b.share - a.share);
+  const isWorst = !miss || cpuShortage(miss.waits)?.id === shortage?.id;
+  return shortage && isWorst ? { id: shortage.id, cause: 'cpu', member: shortage.member, shortage } : undefined;
+}
+
+function suffers(member: Observed, { changes, limits }: Case): boolean {
+  return member.answerQuickMs > limits.heartbeatDefault.value || syncsSlowly(member, limits) || changes.length > 0;
+}
+
+function syncsSlowly({ syncs }: Observed, limits: Thresholds): boolean {
+  return quantileOverMs(syncs, 0.9) >= limits.walFsyncHealthyP99.value / 2;
+}
+
+/** A run weighs the waits of its own machine in `shortOfCpu`. */
+export function starvedMember(context: Case): CpuCause | undefined {
+  const { members, limits, miss } = context;
+  const [quickestMs, needed] = [quickestAnswerMs(members), limits.processorWait.value];
   const [starved] = members
     .filter((member) => {
-      const isSlow = member.answerQuickMs > limits.heartbeatDefault.value;
-      const syncsAreSlow = quantileOverMs(member.syncs, 0.9) >= limits.walFsyncHealthyP99.value / 2;
-      if (isStarved(member, limits)) return missesLimit || isSlow || syncsAreSlow || changes.length > 0;
+      if (member.processor.waitMs > needed) return !miss && suffers(member, context);
       // From afar: a slow disk does not delay answers, and a slow network does not delay syncs.
       const isRemote = isWatched(member.info) && member.info.local === undefined;
-      return isRemote && syncsAreSlow && answersLate(member, quickestMs, limits);
+      return isRemote && syncsSlowly(member, limits) && answersLate(member, quickestMs, limits);
     })
-    .sort((a, b) => b.processor.throttledShare - a.processor.throttledShare || b.processor.waitMs - a.processor.waitMs);
+    .sort((a, b) => b.processor.waitMs - a.processor.waitMs);
   if (starved === undefined) return undefined;
-  const found = { cause: 'cpu', member: starved.info.name } as const;
-  const { throttledShare, waitMs } = starved.processor;
-  const [mostShare, mostWaitMs] = [limits.cpuDenied.value / 100, limits.processorWait.value];
-  if (throttledShare > mostShare)
-    return { ...found, id: 'throttled-member', measured: Math.min(1, throttledShare), needed: mostShare };
-  if (waitMs > mostWaitMs) return { ...found, id: 'waiting-member', measured: waitMs, needed: mostWaitMs };
+  const [found, { waitMs }] = [{ cause: 'cpu', member: starved.info.name } as const, starved.processor];
+  if (waitMs > needed) return { ...found, id: 'waiting-member', measured: waitMs, needed };
   return { ...found, id: 'slow-answers', measured: starved.answerMedianMs };
 }
 

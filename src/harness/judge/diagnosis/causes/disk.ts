@@ -1,8 +1,9 @@
 /** A disk that is too slow, by itself or because others use it. */
 import { sum } from '../../../results/stats/index.ts';
-import type { Thresholds } from '../../thresholds.ts';
-import { changesAfter, earlierChanges, type Case, type Found, type FoundInCluster, type Observed } from '../case.ts';
-import { longestMs, quantileOverMs } from '../../../results/run/buckets.ts';
+import { DEFAULT_THRESHOLDS, type Thresholds } from '../../thresholds.ts';
+import { changesAfter, earlierChanges, quantile, QUICKEST_SHARE, type Case, type Found, type FoundInCluster, type Observed } from '../case.ts';
+import { PAUSE_MS } from './absence.ts';
+import { longestMs, quantileMs, quantileOverMs } from '../../../results/run/buckets.ts';
 import { loggedSyncs, memberDisks, wasDisturbed, type MemberDisk } from '../member-disk.ts';
 import type { Timeline, Writer } from '../../../results/diagnosis/timeline.ts';
 
@@ -20,11 +21,14 @@ interface SlowDisk {
 /** `earlierChanges` counts since the members started, if those alone are too many. */
 export type DiskCause =
   | Found<'slow-disk', SlowDisk>
+  | FoundInCluster<'disk-or-cpu', { disk: MemberDisk }>
+  | FoundInCluster<'long-syncs', { measured: number }>
   | FoundInCluster<'doubtful-disk', { disk: MemberDisk; earlierChanges: number | undefined }>;
 
 export function slowDisk(context: Case): DiskCause | undefined {
-  const [disk, ...others] = memberDisks(context).filter(({ verdict }) => verdict === 'fail');
+  const [disk, ...others] = memberDisks(context).filter(({ isFault }) => isFault);
   if (disk === undefined) return undefined;
+  if (mayBeHeldUp(disk, context)) return { id: 'disk-or-cpu', cause: 'unknown', disk };
   const { info, answered } = disk.member;
   const stalls = answered.filter(({ syncs }) => syncs && longestMs(syncs) >= context.limits.heartbeatDefault.value);
   const logged = loggedSyncs(disk.member);
@@ -32,7 +36,7 @@ export function slowDisk(context: Case): DiskCause | undefined {
   const neighbour = busyNeighbour(disk.member, context);
   return {
     id: 'slow-disk',
-    cause: neighbour === undefined ? 'disk' : 'disk-neighbour',
+    cause: (neighbour ?? context.miss?.run.target.neighbour) === undefined ? 'disk' : 'disk-neighbour',
     member: info.name,
     disk,
     others,
@@ -42,11 +46,31 @@ export function slowDisk(context: Case): DiskCause | undefined {
   };
 }
 
+/** From afar, a member that is stopped now and then looks like a disk that is slow now and then. Only a run asks it often enough. */
+function mayBeHeldUp({ member: { info, syncs }, check }: MemberDisk, { miss }: Case): boolean {
+  const answers = (miss?.run.samples ?? []).flatMap(({ member, metrics }) => (member === info.name && metrics['answerMs']) || []);
+  const lateMs = quantile(answers, 0.9) - quantile(answers, QUICKEST_SHARE);
+  const isUsuallyQuick = (quantileMs(syncs, 0.5) ?? Infinity) < DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
+  return info.local === undefined && isUsuallyQuick && lateMs >= (check?.measured ?? Infinity) / 2;
+}
+
+/** Syncs that fail no check can still take most of a run's limit, or come so near the election timeout that the cluster notices. */
+export function longSyncs(context: Case): DiskCause | undefined {
+  const found = { id: 'long-syncs', cause: 'disk' } as const;
+  if (context.miss) return { ...found, measured: context.miss.ms.wal ?? 0 };
+  const { member } = memberDisks(context).find((one) => isNearStall(one) && wasDisturbed(one.member, context)) ?? {};
+  return member && { ...found, member: member.info.name, measured: longestMs(member.syncs) };
+}
+
+function isNearStall({ verdict, deciding, member, check }: MemberDisk): boolean {
+  const isOpen = verdict === 'inconclusive' && !check?.outside && deciding.includes('stall');
+  return isOpen && longestMs(member.syncs) >= PAUSE_MS / 2;
+}
+
 export function doubtfulDisk(context: Case): DiskCause | undefined {
   const disk = memberDisks(context).find(
     // One of a night's many episodes is near a limit by chance. If that did no harm, the whole time decides.
-    ({ member, verdict, deciding }) =>
-      verdict === 'inconclusive' && (!context.isEpisode || deciding.includes('stall') || wasDisturbed(member, context)),
+    ({ member, verdict }) => verdict === 'inconclusive' && (!context.isEpisode || wasDisturbed(member, context)),
   );
   const earlier = context.changes.length === 0 ? earlierChanges(context) : undefined;
   const count = earlier?.isTooOften === true ? earlier.count : undefined;

@@ -1,27 +1,15 @@
 /** A slow network between the members. */
 import type { Thresholds } from '../../thresholds.ts';
-import {
-  isWatched,
-  median,
-  nameOfId,
-  quantile,
-  QUICKEST_SHARE,
-  type Case,
-  type Found,
-  type Observed,
-} from '../case.ts';
+import { isWatched, median, nameOfId, quantile, QUICKEST_SHARE } from '../case.ts';
+import type { Case, Found, Observed } from '../case.ts';
 import { addBuckets, longestMs, quantileOverMs } from '../../../results/run/buckets.ts';
 import { groupedBy, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
 import { syncsQuickly } from './disk.ts';
 
-export interface RoundTrip {
-  readonly member: string;
-  /** The leader, if there is none. */
-  readonly peer?: string;
-  readonly ms: number;
-}
+/** Without a peer, it is to the leader. */
+export type RoundTrip = Readonly<{ member: string; peer?: string; ms: number }>;
 
 /** `events` has the first about each peer. */
 type Failures = { reporter: string; peers: string[]; count: number; events: MemberEvent[] };
@@ -35,7 +23,9 @@ export type NetworkCause =
 /** With fewer reads of a member, not even the quickest tells. */
 export const LEAST_READS = 10;
 
-export function slowNetwork({ members, timeline, limits }: Case): NetworkCause | undefined {
+export function slowNetwork(context: Case): NetworkCause | undefined {
+  // A delay of the network is there in the quick seconds of a run too.
+  const { members, timeline, limits } = context.miss?.whole() ?? context;
   const limitMs = limits.peerRttP99.value;
   if (timeline.members.filter(isWatched).length < 2 || !members.every((member) => isSound(member, limits)))
     return undefined;

@@ -23,7 +23,9 @@ export function wasFull({ events }: Case): QuotaCause | undefined {
   return { id: 'was-full', cause: 'quota', member: event.member, fromS: event.t, toS, event, remedy };
 }
 
-export function nearQuota({ members, limits }: Case): QuotaCause | undefined {
+/** A database that still takes writes makes nothing slow, so it is the cause of a run only if it ended that. */
+export function nearQuota({ members, limits, miss }: Case): QuotaCause | undefined {
+  if (miss?.isStoppedAtQuota === false) return undefined;
   const last = members
     .map(({ answered }) => answered.at(-1))
     .find((one) => isNearQuota(one?.databaseBytes ?? 0, one?.quotaBytes ?? 0, limits));

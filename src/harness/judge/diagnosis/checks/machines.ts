@@ -1,11 +1,11 @@
 /** Checks of the machines under the members. */
-import type { Check } from '../../../results/run/index.ts';
+import type { DiskCheck } from '../../disk/shapes.ts';
 import { names } from '../case.ts';
 import { longestOf, ofKind } from '../../../results/diagnosis/events.ts';
 import { commitWarning, memberDisks, type MemberDisk } from '../member-disk.ts';
 import { lacking, passesIf, type CheckRule } from './check.ts';
 
-export const diskSpeed: CheckRule<'quick disk', { worst?: MemberDisk; commitWarning?: Check | undefined }> = {
+export const diskSpeed: CheckRule<'quick disk', { worst?: MemberDisk; commitWarning?: DiskCheck | undefined }> = {
   id: 'quick disk',
   limit: 'walFsyncHealthyP99',
   check(context) {

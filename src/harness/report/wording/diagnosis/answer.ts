@@ -5,6 +5,7 @@ import { type CauseRuling, type Explanation, wasItTheDisk } from '../../../judge
 import type { Answer } from '../../../results/diagnosis/schema.ts';
 import { worded, type Wording } from '../wording.ts';
 import { DISK } from './disk.ts';
+import { LOAD } from './load.ts';
 import { ABSENCE, DAMAGE, QUOTA, START } from './outages.ts';
 import { atText, changedText, type Parts, present, spanText } from './phrases.ts';
 import { CLIENTS, CPU, MEMORY, NETWORK, PAUSES, TIMEOUTS } from './slowness.ts';
@@ -12,7 +13,7 @@ import { isNoCause, noCauseWords } from './without-cause.ts';
 
 /** An election is beside the point if the data or the start is at fault. */
 const WITHOUT_CHANGES = { ...DAMAGE, ...QUOTA, ...START };
-const SLOWNESS = { ...DISK, ...CPU, ...MEMORY, ...CLIENTS, ...PAUSES, ...NETWORK, ...TIMEOUTS };
+const SLOWNESS = { ...DISK, ...CPU, ...MEMORY, ...CLIENTS, ...PAUSES, ...NETWORK, ...TIMEOUTS, ...LOAD };
 const CAUSES: Wording<CauseRuling, Parts, Case> = { ...WITHOUT_CHANGES, ...ABSENCE, ...SLOWNESS };
 
 export interface CauseWords {
@@ -20,6 +21,8 @@ export interface CauseWords {
   readonly because: string;
   /** The sentences with its figures and the leader changes. */
   readonly detail: string | undefined;
+  /** A last sentence, and the one that names the limit. A run may have no use for them. */
+  readonly remark: string | undefined;
   readonly limit: string | undefined;
   readonly evidence: string[];
   readonly steps: string[];
@@ -37,7 +40,16 @@ export function causeWords(found: CauseRuling, context: Case): CauseWords {
   const first = `${opening === 'inconclusive' ? 'Inconclusive: ' : ''}${clause}${extent}${detail ? '' : changes}.`;
   const text = present([first, detail, parts.remark]).join(' ');
   const [evidence, steps] = [present(parts.evidence), present(parts.steps)];
-  return { because, detail, limit, evidence, steps, text, isClause: opening === undefined };
+  return {
+    because,
+    detail,
+    remark: parts.remark || undefined,
+    limit,
+    evidence,
+    steps,
+    text,
+    isClause: opening === undefined,
+  };
 }
 
 export function wordAnswer(found: readonly [Explanation, ...Explanation[]], context: Case): Answer {
@@ -56,7 +68,8 @@ export function wordAnswer(found: readonly [Explanation, ...Explanation[]], cont
 }
 
 function explain(found: Explanation, whole: Case): Answer & { readonly isClause: boolean } {
-  const { cause, member, episode } = found;
+  // Without a run, no rule blames a load generator or etcd itself.
+  const [{ member, episode }, cause] = [found, found.cause as Answer['cause']];
   const { text, limit, evidence, steps, isClause } = isNoCause(found)
     ? { ...noCauseWords(found, episode ?? whole), limit: undefined, isClause: false }
     : causeWords(found, episode ?? whole);

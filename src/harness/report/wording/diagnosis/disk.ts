@@ -6,10 +6,11 @@ import type { DiskFinding, MemberDisk } from '../../../judge/diagnosis/member-di
 import type { MemberInfo } from '../../../results/diagnosis/schema.ts';
 import { countOver, longestMs, quantileOverMs, quantileUnderMs } from '../../../results/run/buckets.ts';
 import { countOf, formatBytes, formatCount, formatMs, formatSeconds } from '../../../results/run/index.ts';
+import { checkRow, checkText, remedyText, shortageWords } from '../disk-checks.ts';
 import { worded, type Wording } from '../wording.ts';
 import { atText, beforeChangesText, changedText, type Parts, syncTexts, timesText } from './phrases.ts';
 
-export const COMMIT_STEP = 'For faster commits, raise the IOPS and the throughput of the volume';
+export const COMMIT_STEP = remedyText('faster-commits')!.slice(0, -1);
 
 const NOUNS = { syncs: 'WAL sync', commits: 'database commit' };
 
@@ -32,12 +33,9 @@ const FINDINGS: Wording<DiskFinding, string> = {
     const range = underMs === undefined ? `over ${over}` : `${over} to ${formatMs(underMs)}`;
     return `The p99 of its ${NOUNS[figure]}s and the limit of ${formatMs(needed)} are both in etcd’s bucket of ${range}`;
   },
-  'long-sync': ({ measured, needed }) =>
-    `A WAL sync took over ${formatMs(measured)}, and ${formatMs(needed)} can cost the leader`,
-  stalls: ({ times, boundsMs }) => {
-    const counts = boundsMs.map((ms) => `${formatCount(countOver(times, ms))} took over ${formatMs(ms)}`);
-    return `It stalls: of ${countOf(times.count, 'WAL sync')}, ${counts.join(' and ')}`;
-  },
+  'long-call': ({ check: { measured = 0, needed = 0 } }) =>
+    `A WAL sync or a commit took over ${formatMs(measured)}, and ${formatMs(needed)} can cost the leader`,
+  'write-wait': ({ check }) => `Writes wait over ${formatMs(check.needed!)} for it ${checkRow(check).value} (the limit is 1%)`,
   'logged-syncs': ({ count, measured }) =>
     `${countOf(count, 'WAL sync')} took over a second${measured === undefined ? '' : `, the longest ${formatMs(measured)}`}`,
 };
@@ -74,8 +72,23 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
       steps,
     };
   },
+  'disk-or-cpu': ({ disk: { member, check } }) => ({
+    because: `either the disk of ${member.info.name} is slow, or it gets too little CPU time`,
+    evidence: [`${checkText(check!)}.`, 'Most of its syncs are quick, and its metrics, which need no disk, were late too.'],
+    steps: [`Look at the CPU limit of ${member.info.name}. Or run this on its machine, where etcdmark sees waits for a CPU`],
+  }),
+  'long-syncs': ({ member, measured }, { timeline }) => {
+    const info = timeline.members.find(({ name }) => name === member);
+    return {
+      because: `writes waited too long for the disk${info ? ` of ${member}` : ''}`,
+      detail: info ? `A WAL sync took over ${formatMs(measured)}` : `In the slow seconds, the WAL syncs of one write took up to ${formatMs(measured)}`,
+      evidence: ['That fails no check of the disk.'],
+      steps: info ? probeSteps(info) : ['For this limit, use a faster disk that nothing else uses'],
+    };
+  },
   'doubtful-disk': ({ disk, earlierChanges }, context) => {
     const { info } = disk.member;
+    const shortage = disk.check?.outside?.shortage;
     return {
       because: `the disk of ${info.name} may be too slow`,
       opening: 'inconclusive',
@@ -84,7 +97,7 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
         : changedText(context),
       detail: diskText(disk, context),
       omitsChanges: true,
-      evidence: syncTexts(context, info.name),
+      evidence: [shortage && `Its syncs include waits for a CPU: ${shortageWords(shortage).detail}.`, ...syncTexts(context, info.name)],
       steps: [`Metrics cannot decide this. Time each sync on ${info.name}: ${probeText(info)}`],
     };
   },

@@ -7,15 +7,20 @@ import type { NetworkCause, RoundTrip } from '../../../judge/diagnosis/causes/ne
 import type { PauseCause } from '../../../judge/diagnosis/causes/pause.ts';
 import type { TimeoutCause } from '../../../judge/diagnosis/causes/timeouts.ts';
 import { countOf, formatBytes, formatCount, formatMs, formatRate, formatShare } from '../../../results/run/index.ts';
+import type { Shortage } from '../../../judge/cpu-waits.ts';
+import { capitalized } from '../../../results/run/index.ts';
+import { remedyText, shortageWords } from '../disk-checks.ts';
 import type { Wording } from '../wording.ts';
 import { atText, beforeChangesText, namesText, type Parts, quoteText, slowCallsText } from './phrases.ts';
 import { spanText, syncText, syncTexts, timesText } from './phrases.ts';
 
 export const CPU: Wording<CpuCause, Parts, Case> = {
-  'throttled-member': ({ member, measured }, context) => ({
-    ...starved(member, context, `The limit of its cgroup keeps it from running ${formatShare(measured)} of the time`),
-    steps: [`Remove the CPU limit of ${member}, or raise it`],
-  }),
+  'cpu-limit': shortOfCpu,
+  stopped: shortOfCpu,
+  'steal-time': shortOfCpu,
+  'other-programs': shortOfCpu,
+  crowded: shortOfCpu,
+  saturated: shortOfCpu,
   'waiting-member': ({ member, measured }, context) =>
     starved(member, context, `Whenever it has work, it waits ${formatMs(measured)} for a CPU`),
   'slow-answers': ({ member, measured }, context) =>
@@ -35,6 +40,17 @@ export const CPU: Wording<CpuCause, Parts, Case> = {
     steps: [`Move other work away from the machine of ${member}, or give it more CPUs`],
   }),
 };
+
+function shortOfCpu({ member, shortage }: { member: string; shortage: Shortage }, context: Case): Parts {
+  const [{ because, detail, next }, target] = [shortageWords(shortage), context.miss?.run.target];
+  const isCrowded = shortage.id === 'crowded' && target !== undefined && target.kind !== 'endpoints' && target.members > 1;
+  return {
+    because,
+    detail: capitalized(detail),
+    evidence: target ? [] : syncTexts(context, member),
+    steps: [next.slice(0, -1), isCrowded && remedyText('shared', { hasLinks: target.links !== undefined })],
+  };
+}
 
 function starved(member: string, context: Case, detail: string): Parts {
   const steps = [`Give ${member} CPUs of its own, or move other work away from its machine`];
@@ -71,6 +87,11 @@ export const CLIENTS: Wording<ClientCause, Parts, Case> = {
       longestMs !== undefined && `The longest read took over ${formatMs(longestMs)}.`,
     ],
     steps: FIND_READER,
+  }),
+  'apiserver-lists': ({ member, measured }) => ({
+    because: 'etcd was busy with large lists, as kube-apiserver itself sends them',
+    detail: `${member} sent ${formatBytes(measured)} a second, but no more than its database in five minutes`,
+    steps: ['Every cluster of this size has these lists. Give etcd more CPUs, or store fewer or smaller objects'],
   }),
   'large-reads': ({ member, count, bytes, longest, caller }, { timeline }) => ({
     because: 'clients read too much',

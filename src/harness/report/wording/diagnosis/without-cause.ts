@@ -119,6 +119,8 @@ function healthy(found: Healthy, context: Case): Words {
     text: `${sentences.join('. ')}.`,
     evidence: present([
       unseenPeers.length > 0 && `Not seen: member ${namesText(unseenPeers)}. The answer does not cover other members.`,
+      found.withoutCommits.length > 0 &&
+        `Not seen: the commits of ${namesText(found.withoutCommits)}. To judge them, add etcd_disk_backend_commit_duration_seconds_bucket.`,
       timeline.samples.length === 0 &&
         'A log shows only WAL syncs of over a second, and not how full the database is. Metrics show both.',
     ]),

@@ -1,6 +1,6 @@
 /** Next steps that repeat a load with other options. They are whole commands, so they work whichever command prints them. */
-import { type OptionChanges, withOptions } from '../../common/base/shell.ts';
-import type { MeasuredRun } from '../results/run/index.ts';
+import { type OptionChanges, withOptions } from '../../../../common/base/shell.ts';
+import type { MeasuredRun } from '../../../results/run/index.ts';
 
 type Repeated = Pick<MeasuredRun, 'command' | 'target' | 'durationS'>;
 

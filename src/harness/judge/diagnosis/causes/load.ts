@@ -1,0 +1,49 @@
+/** The causes that only a run can show, because it knows its load generator, its own faults and the time to explain. */
+import type { RunEvent } from '../../../results/run/index.ts';
+import { sum } from '../../../results/stats/index.ts';
+import type { Case, FoundInCluster, Place } from '../case.ts';
+
+/** `ruledOut` has the time that was measured at each place outside etcd. */
+export type LoadCause =
+  | FoundInCluster<'late-generator', { measured: number | undefined }>
+  | FoundInCluster<'planned-fault', { fault: RunEvent }>
+  | FoundInCluster<'added-links' | 'distant-generator', { measured: number }>
+  | FoundInCluster<'inside-etcd', { measured: number; ruledOut: [Place, number][] }>;
+
+export function lateGenerator({ miss }: Case): LoadCause | undefined {
+  if (miss === undefined) return undefined;
+  const { ms, doubted, isSlow } = miss;
+  // A machine that is short of CPU makes the generator late too.
+  if (doubted !== 'generator' && (ms.generator ?? 0) < (ms.cpu ?? 0)) return undefined;
+  return { id: 'late-generator', cause: 'generator', measured: isSlow ? ms.generator : undefined };
+}
+
+export function plannedFault({ miss }: Case): LoadCause | undefined {
+  const fault = miss?.run.events?.find(
+    ({ t, kind, durationMs = 0 }) =>
+      (kind === 'fault' || (kind === 'defrag' && miss.explains(durationMs))) &&
+      miss.samples.some((sample) => Math.abs(sample.t - t) <= 1 + (miss.slowMs + durationMs) / 1_000),
+  );
+  return fault && { id: 'planned-fault', cause: 'pause', fault };
+}
+
+export function addedLinks({ miss }: Case): LoadCause | undefined {
+  const links = miss?.run.target.links;
+  return links && { id: 'added-links', cause: 'network', measured: links.rttMs };
+}
+
+/** Even the quickest request, and a call that a member answers alone, take long. */
+export function distantGenerator({ miss }: Case): LoadCause | undefined {
+  if (miss === undefined || miss.samples.length === 0 || miss.run.generator.each !== undefined) return undefined;
+  const measured = Math.min(miss.run.total.serviceMs.min ?? 0, ...miss.samples.map(({ metrics }) => metrics['pingMs'] ?? 0));
+  return miss.explains(measured) ? { id: 'distant-generator', cause: 'network', measured } : undefined;
+}
+
+const OUTSIDE_ETCD: readonly Place[] = ['wal', 'network', 'cpu', 'generator'];
+
+/** Every place outside etcd was measured, and all of them together leave most of the time unexplained. */
+export function insideEtcd({ miss }: Case): LoadCause | undefined {
+  const ruledOut = OUTSIDE_ETCD.map((place): [Place, number] => [place, miss?.ms[place] ?? Infinity]);
+  const measured = (miss?.slowMs ?? 0) - sum(ruledOut, ([, ms]) => ms);
+  return miss?.explains(measured) ? { id: 'inside-etcd', cause: 'etcd', measured, ruledOut } : undefined;
+}

@@ -1,0 +1,98 @@
+/** What a distribution proves about its slow samples. Timed samples give exact figures; etcd's buckets and their sum give bounds. */
+import { filledBuckets, histogramFrom } from '../../results/histogram.ts';
+import type { Latency } from '../../results/run/index.ts';
+import { sum } from '../../results/stats/index.ts';
+
+export type Bounds = readonly [atLeast: number, atMost: number];
+
+/** Samples that took between two times, or exactly one. */
+interface Step {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly count: number;
+}
+
+/** Decoding a histogram takes longer than judging it. */
+const decoded = new WeakMap<Latency, readonly Step[]>();
+
+/** In ascending order, without empty ones. */
+export function stepsOf(latency: Latency): readonly Step[] {
+  if (!decoded.has(latency)) decoded.set(latency, latency.buckets ? bucketSteps(latency) : timedSteps(latency));
+  return decoded.get(latency)!;
+}
+
+function bucketSteps({ buckets = [], count }: Latency): Step[] {
+  // Pasted metrics can lack the last buckets.
+  const bounds = [{ leMs: 0, count: 0 }, ...buckets.filter(({ leMs }) => leMs !== null), { leMs: Infinity, count }];
+  return bounds
+    .slice(1)
+    .map(({ leMs, count }, i) => ({ fromMs: bounds[i]!.leMs!, toMs: leMs!, count: count - bounds[i]!.count }))
+    .filter((step) => step.count > 0);
+}
+
+function timedSteps(latency: Latency): Step[] {
+  const filled = filledBuckets(histogramFrom(latency));
+  return filled.map(({ highestUs, count }) => ({ fromMs: highestUs / 1000, toMs: highestUs / 1000, count }));
+}
+
+/** The time of all samples together. Pasted metrics can lack their sum, or have one that their buckets rule out. */
+export function totalMs(latency: Latency): Bounds {
+  const steps = stepsOf(latency);
+  const [leastMs, mostMs] = [sum(steps, (one) => one.count * one.fromMs), sum(steps, (one) => one.count * one.toMs)];
+  const givenMs = (latency.mean ?? 0) * latency.count;
+  return givenMs > leastMs && givenMs <= mostMs ? [givenMs, givenMs] : [leastMs, mostMs];
+}
+
+/** The time that the samples of one step took together: what the other steps leave of the sum. */
+function shareOfTotalMs(latency: Latency, step: Step): Bounds {
+  const others = stepsOf(latency).filter((one) => one !== step);
+  const [leastMs, mostMs] = totalMs(latency);
+  return [
+    Math.max(step.count * step.fromMs, leastMs - sum(others, (one) => one.count * one.toMs)),
+    Math.min(step.count * step.toMs, mostMs - sum(others, (one) => one.count * one.fromMs)),
+  ];
+}
+
+/** How many samples reached the limit. */
+export function slowCount(latency: Latency, limitMs: number): Bounds {
+  const steps = stepsOf(latency);
+  const slow = sum(steps, ({ fromMs, count }) => (fromMs >= limitMs ? count : 0));
+  const around = steps.find(({ fromMs, toMs }) => fromMs < limitMs && limitMs < toMs);
+  if (around === undefined) return [slow, slow];
+  const { fromMs, toMs, count } = around;
+  const [leastMs, mostMs] = shareOfTotalMs(latency, around);
+  const proven = Math.floor(Math.max(0, leastMs - count * limitMs) / (toMs - limitMs));
+  return [slow + proven, slow + Math.min(count, Math.ceil((mostMs - count * fromMs) / (limitMs - fromMs)))];
+}
+
+/** The longest sample of all these. Undefined if there is none. */
+export function longestMs(...latencies: readonly (Latency | undefined)[]): Bounds | undefined {
+  const all = latencies.flatMap((latency): Bounds[] => {
+    if (!latency?.count) return [];
+    if (latency.buckets === undefined) return [[latency.max ?? 0, latency.max ?? Infinity]];
+    const top = stepsOf(latency).at(-1)!;
+    const [leastMs, mostMs] = shareOfTotalMs(latency, top);
+    return [[leastMs / top.count, Math.min(top.toMs, mostMs - (top.count - 1) * top.fromMs)]];
+  });
+  if (all.length === 0) return undefined;
+  return [Math.max(...all.map(([leastMs]) => leastMs)), Math.max(...all.map(([, mostMs]) => mostMs))];
+}
+
+/**
+ * For how long a write that came at a random moment would have waited `limitMs` or more: for the sync that is under way, and then for
+ * its own. The order of the syncs is unknown, so at worst the long ones follow each other.
+ */
+export function heldUpMs(syncs: Latency, limitMs: number, spanMs: number): Bounds {
+  const steps = stepsOf(syncs);
+  const long = steps.filter(({ toMs }) => toMs >= limitMs / 2);
+  if (long.length === 0) return [0, 0];
+  const nextMs = sum(long, ({ count }) => count) > 1 ? longestMs(syncs)![1] : (steps.at(-2)?.toMs ?? 0);
+  const each = long.map((step): Bounds => {
+    const [leastMs, mostMs] = shareOfTotalMs(syncs, step);
+    const duringMs = Math.max(0, mostMs - step.count * Math.max(0, limitMs - nextMs));
+    // Its own writes came since the sync before it began.
+    const beforeMs = step.toMs >= limitMs ? (step.count * spanMs) / syncs.count : 0;
+    return [Math.max(0, leastMs - step.count * limitMs), duringMs + beforeMs];
+  });
+  return [sum(each, ([leastMs]) => leastMs), sum(each, ([, mostMs]) => mostMs)];
+}

@@ -1,0 +1,184 @@
+/** What the figures of a run mean beside its verdict: for its disk, its load and its cluster. Programs look for these codes. */
+import { type Check, type Finding, fullVolumeText, type MeasuredRun, SEVERITIES } from '../results/run/index.ts';
+import { type Warning, worstFirst, wrongAnswers } from '../results/run/index.ts';
+import { changePoints, median } from '../results/stats/index.ts';
+import type { CauseRuling } from './diagnosis/cause.ts';
+import { bandOf } from './disk/percentile.ts';
+import type { DiskCheck } from './disk/shapes.ts';
+import { checksOf } from './disk/stored.ts';
+import { unsafeVolume } from './disk/volume.ts';
+import { warningRole } from './disk/warnings.ts';
+import { diskFigure } from './evidence.ts';
+import { isNearQuota } from './quota.ts';
+import type { Ruling } from './ruling.ts';
+import type { RunCauses } from './run/cause.ts';
+import { memberChecks, overloadsSharedDisk } from './run/disks.ts';
+import { unplannedElections } from './run/reasons.ts';
+import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+
+export type Slowdown = Record<'t' | 'beforeMs' | 'afterMs', number> & { member: string };
+export type Lateness = { figure: 'scheduleLagMs' | 'serviceMs'; ownMs: number; usualMs: number };
+type Counted = 'leader-changes' | 'proposals-failed' | 'skipped-arrivals' | 'request-errors' | 'even-members';
+
+/** `code` is what programs see, if the id does not tell it. */
+export type FindingRuling = { readonly severity: Finding['severity']; readonly code?: string } & (
+  | Ruling<'wrong-answers' | 'volume-full' | 'disk-unsafe' | 'bottleneck-none' | 'bottleneck' | 'slow-network'>
+  | Ruling<'no-steady-state' | 'bundled-target' | 'shared-disk'>
+  | Ruling<'disk-healthy' | 'disk-in-doubt' | 'disk-fault' | 'slow-backend-commit', { check: Check | DiskCheck }>
+  | Ruling<'disk-became-slower', { slowdowns: Slowdown[] }>
+  | Ruling<'disk-unknown', { members: readonly string[] }>
+  | Ruling<'disk-warning', { warning: Warning }>
+  | Ruling<'slow-generator', { host: string; lateness: Lateness[] }>
+  | Ruling<'quota-near' | 'fragmented', { measured: number; needed: number }>
+  | Ruling<Counted, { measured: number }>
+);
+
+type Found = FindingRuling | false | undefined;
+
+/** The most severe first. Errors and slow answers on a full volume say nothing about the target. */
+export function judgeFindings(run: MeasuredRun, explained: RunCauses | undefined): FindingRuling[] {
+  const cause = explained && (explained.causes[0]?.cause ?? 'unknown');
+  const isFull = fullVolumeText(run) !== undefined;
+  const all: Found[] = [
+    run.audit && wrongAnswers(run.audit).length > 0 && { id: 'wrong-answers', severity: 'critical' },
+    isFull && { id: 'volume-full', severity: 'critical' },
+    ...(isFull ? [] : [...aboutDisk(run, cause), ...aboutLoad(run, explained), ...aboutCluster(run, cause)]),
+  ];
+  return SEVERITIES.flatMap((severity) => all.flatMap((one) => (one && one.severity === severity ? one : [])));
+}
+
+type Cause = CauseRuling['cause'] | undefined;
+
+function aboutDisk(run: MeasuredRun, cause: Cause): Found[] {
+  const { disk, server, target } = run;
+  const { unseenMembers: members = [] } = server;
+  const [checks, slower, isUnknown] = [memberChecks(run), slowerDisk(run), diskFigure({ run, facts: {} }) === undefined];
+  const isUnsafe = disk?.warnings.some((one) => one.isUnsafe) === true || unsafeVolume(run) !== undefined;
+  const worst = worstCheck(run, checks, cause);
+  const commits = checks.find(({ id }) => id === 'backend-commit');
+  // Another cause of a miss slows the commits down too.
+  const areCommitsSlow = commits?.remedy && !commits.doubt && (!cause || (commits === checks[0] && commits.verdict === 'fail'));
+  return [
+    isUnsafe && { id: 'disk-unsafe', severity: 'critical' },
+    !(worst?.id === 'disk-healthy' && (isUnsafe || slower || members.length > 0)) && worst,
+    slower,
+    // Whoever asks about a modelled disk has no such disk to measure.
+    !target.diskModel && (isUnknown || members.length > 0) && { id: 'disk-unknown', severity: 'unknown', members: isUnknown ? [] : members },
+    ...(disk?.warnings ?? [])
+      .filter(({ code, isUnsafe }) => warningRole(code) !== 'remark' && !isUnsafe)
+      .map((warning): Found => ({ id: 'disk-warning', code: `disk-${warning.code}`, severity: 'warning', warning })),
+    areCommitsSlow ? { id: 'slow-backend-commit', severity: 'warning', check: commits } : undefined,
+  ];
+}
+
+/** The members can show a fault that the probe missed. Their other checks count only if there is no probe, and no model. */
+function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause): FindingRuling | undefined {
+  const probed = run.disk && checksOf(run.disk)[0];
+  const members = checks.filter(({ verdict }) => verdict === 'fail' || (run.disk ?? run.target.diskModel) === undefined);
+  const [check] = worstFirst([...(probed ? [probed] : []), ...members]);
+  // If a member was held up, its syncs say nothing about its disk.
+  if (check === undefined || check.id === 'safety' || (check !== probed && cause === 'cpu')) return undefined;
+  if (check.verdict === 'pass') return { id: 'disk-healthy', severity: 'good', check };
+  // The p99 of the whole time can be healthy although the disk is not.
+  const { band = 'healthy' } = diskFigure({ run, facts: {} }) ?? {};
+  if (check.verdict === 'inconclusive')
+    return { id: 'disk-in-doubt', code: `disk-${band === 'healthy' ? 'inconclusive' : band}`, severity: 'unknown', check };
+  const kind = check.id === 'stall' ? 'stalls' : check.id === 'wal-fsync' && band !== 'healthy' ? band : 'failed-check';
+  return { id: 'disk-fault', code: `disk-${kind}`, severity: kind === 'degraded' ? 'warning' : 'critical', check };
+}
+
+/** Syncs that became slower for good although the load did not grow, as on a volume without burst credits. */
+function slowerDisk({ samples = [] }: MeasuredRun): FindingRuling | undefined {
+  const { slowerForS, slowerSyncs, sameLoad } = DEFAULT_THRESHOLDS;
+  const slowdowns = [...new Set(samples.map(({ member }) => member))].flatMap((member) => {
+    const known = samples.filter((sample) => sample.member === member && (sample.metrics['walFsyncMeanMs'] ?? 0) > 0);
+    const values = (name: string, from: number, to?: number): number[] =>
+      known.slice(from, to).map(({ metrics }) => metrics[name] ?? 0);
+    const last = changePoints(values('walFsyncMeanMs', 0), { minimumSegment: slowerForS.value }).at(-1);
+    if (last === undefined || last.after < last.before * slowerSyncs.value) return [];
+    if (median(values('appliesPerS', last.index)) > median(values('appliesPerS', 0, last.index)) * sameLoad.value) return [];
+    const p99Ms = median(values('walFsyncP99Ms', last.index));
+    return { member, t: known[last.index]!.t, beforeMs: last.before, afterMs: last.after, p99Ms };
+  });
+  const band = bandOf(Math.max(0, ...slowdowns.map(({ p99Ms }) => p99Ms)));
+  const severity = band === 'degraded' ? 'warning' : 'critical';
+  return band === 'healthy' ? undefined : { id: 'disk-became-slower', severity, slowdowns };
+}
+
+/** For each cause: the bottleneck in the fewer words of `phases[].bottleneck`, and its finding if that has a code of its own. */
+export const BOTTLENECKS = {
+  disk: { answer: 'disk' },
+  'disk-neighbour': { answer: 'disk', code: 'disk-neighbour-load', severity: 'critical' },
+  cpu: { answer: 'cpu' },
+  network: { answer: 'network' },
+  generator: { answer: 'generator', code: 'generator-bound', severity: 'unknown' },
+  quota: { answer: 'server queue', code: 'quota-reached', severity: 'critical' },
+  unknown: { answer: 'cannot tell', code: 'bottleneck-unknown', severity: 'unknown' },
+} as const;
+
+function aboutLoad(run: MeasuredRun, explained: RunCauses | undefined): Found[] {
+  const cause: string = explained?.causes[0]?.cause ?? 'unknown';
+  const { answer, ...own } = BOTTLENECKS[cause as keyof typeof BOTTLENECKS] ?? { answer: 'server queue' };
+  const ofTestMachine = explained?.context.miss.doubted === 'cpu' && ({ code: 'busy-machine', severity: 'unknown' } as const);
+  return [
+    explained
+      ? { id: 'bottleneck', code: `bottleneck-${answer.replace(' ', '-')}`, severity: 'warning', ...own, ...ofTestMachine }
+      : run.total.scheduled > 0 && { id: 'bottleneck-none', severity: 'good' },
+    ...slowGenerators(run),
+    run.steadyState?.reached === false && { id: 'no-steady-state', severity: 'unknown' },
+  ];
+}
+
+/** Load generators on other machines share the load equally, so a difference comes from the machine or its network. */
+function slowGenerators({ generator: { each = [] } }: MeasuredRun): Found[] {
+  const { slowGenerator, slowGeneratorMs } = DEFAULT_THRESHOLDS;
+  return (each.length > 1 ? each : []).map((one) => {
+    const lateness = (['scheduleLagMs', 'serviceMs'] as const).flatMap((figure) => {
+      const ms = (of: typeof one): number => of[figure][figure === 'serviceMs' ? 'p50' : 'p99'] ?? 0;
+      const [ownMs, usualMs] = [ms(one), median(each.filter((other) => other !== one).map(ms))];
+      return ownMs > Math.max(usualMs * slowGenerator.value, usualMs + slowGeneratorMs.value) ? { figure, ownMs, usualMs } : [];
+    });
+    return lateness.length > 0 && { id: 'slow-generator', severity: 'warning', host: one.host, lateness };
+  });
+}
+
+function aboutCluster(run: MeasuredRun, cause: Cause): Found[] {
+  const { server, target, total, events = [] } = run;
+  const { fragmentedAbove, fragmentedShare } = DEFAULT_THRESHOLDS;
+  const [fileBytes, inUseBytes] = [server.dbSizeBytes ?? 0, server.dbInUseBytes ?? Infinity];
+  const quotaBytes = target.settings?.quotaBackendBytes ?? 0;
+  // A cluster that was started for the run is gone, and has only freed what etcdmark wrote.
+  const isStarted = target.kind !== 'endpoints';
+  const isFragmented = fileBytes >= fragmentedAbove.value && inUseBytes < fileBytes * fragmentedShare.value;
+  const counted = (id: Counted, measured: number, severity: Finding['severity'] = 'warning'): Found =>
+    measured > 0 && { id, severity, measured };
+  return [
+    counted('leader-changes', unplannedElections(run), 'critical'),
+    cause !== 'quota' && isNearQuota(fileBytes, quotaBytes) && { id: 'quota-near', severity: 'critical', measured: fileBytes, needed: quotaBytes },
+    isFragmented &&
+      !(isStarted && events.some(({ kind }) => kind === 'compaction')) && { id: 'fragmented', severity: 'warning', measured: inUseBytes, needed: fileBytes },
+    !isStarted && target.members % 2 === 0 && counted('even-members', target.members),
+    target.kind === 'bundled' && { id: 'bundled-target', severity: 'info' },
+    counted('proposals-failed', server.proposalsFailed ?? 0),
+    counted('skipped-arrivals', total.skipped),
+    counted('request-errors', total.errors),
+    cause === 'network' && { id: 'slow-network', severity: 'warning' },
+    overloadsSharedDisk(run) && { id: 'shared-disk', severity: 'unknown' },
+  ];
+}
+
+/** These explain a result, or restate a figure, so they are not among the things to do. */
+const EXPLANATION =
+  /^(bottleneck-(disk|unknown)|leader-changes|proposals-failed|skipped-arrivals|request-errors|slow-network|shared-disk)$/;
+const OF_ANSWER =
+  /^(bottleneck-.*|busy-machine|generator-bound|quota-reached|disk-(healthy|degraded|critical|emergency|stalls|failed-check|neighbour-load|unknown))$/;
+
+export function isActionable({ code, severity }: Finding): boolean {
+  const explains = EXPLANATION.test(code) || warningRole(/^disk-(.*)/.exec(code)?.[1] ?? '') === 'explanation';
+  return severity !== 'info' && severity !== 'good' && !explains;
+}
+
+/** Advice that the limits and the cause of its run do not give already. */
+export function isAside(finding: Finding): boolean {
+  return isActionable(finding) && !OF_ANSWER.test(finding.code);
+}

@@ -1,0 +1,57 @@
+/** Why a run missed a limit: the causes of a diagnosis, looked for in its slow seconds. */
+import { fullVolumeText, type MeasuredRun } from '../../results/run/index.ts';
+import { type Case, caseOf, type MissedLimit, type Place } from '../diagnosis/case.ts';
+import { type CauseRuling, rankedCauses } from '../diagnosis/cause.ts';
+import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
+import { checksByMember } from './disks.ts';
+import { isMiss, type Judged } from './reasons.ts';
+import { timeSpent } from './time-spent.ts';
+import { isAtQuota, runTimeline, runWaits } from './timeline.ts';
+
+export interface RunCauses {
+  /** The best explanation first; empty if nothing that was measured explains the miss. */
+  readonly causes: readonly CauseRuling[];
+  readonly context: Case & { readonly miss: MissedLimit };
+}
+
+const DOUBTED_PLACES: Readonly<Record<string, Place>> = { cpu: 'cpu', 'cpu-stall': 'cpu', generator: 'generator', shared: 'wal' };
+
+/** Undefined if the load met its limits, or if it is only unknown whether it did. */
+export function explainMiss(run: MeasuredRun, reasons: readonly Judged[]): RunCauses | undefined {
+  const isStoppedAtQuota = isAtQuota(run) && reasons.some(({ metric }) => metric === 'partial');
+  const missed = reasons.filter(isMiss);
+  if ((missed.length === 0 && !isStoppedAtQuota) || fullVolumeText(run) !== undefined) return undefined;
+  const metrics = missed.map(({ metric }) => metric);
+  const spent = timeSpent(run, metrics);
+  const { slowMs, isSlow, ms } = spent;
+  const explains = (waitMs = 0): boolean => isSlow && waitMs >= slowMs * DEFAULT_THRESHOLDS.dominantShare.value;
+  const limits = isSlow ? limitsFor(slowMs, explains(ms.read)) : DEFAULT_THRESHOLDS;
+  const slowSeconds = new Set(spent.samples.map(({ member, t }) => `${member} ${t}`));
+  const miss: MissedLimit = {
+    ...spent,
+    run,
+    explains,
+    isStoppedAtQuota,
+    doubted: DOUBTED_PLACES[missed[0]?.doubt ?? ''],
+    diskChecks: checksByMember(run),
+    waits: runWaits(run).filter(({ member, toS }) => !isSlow || slowSeconds.has(`${member} ${toS}`)),
+    whole: () => caseOf(runTimeline(run, run.samples ?? []), limits),
+  };
+  const context = { ...caseOf(runTimeline(run, spent.samples), limits), miss };
+  return { causes: rankedCauses(context), context };
+}
+
+/** The limits of a diagnosis are for any cluster. These fit the time to explain. */
+function limitsFor(slowMs: number, areReadsSlow: boolean): Thresholds {
+  const limits = DEFAULT_THRESHOLDS;
+  const set = (name: keyof Thresholds, value: number): object => ({ [name]: { ...limits[name], value } });
+  const halfMs = slowMs * limits.dominantShare.value;
+  return {
+    ...limits,
+    // A read can need four round trips. Neither late timers nor four syncs must be mistaken for one.
+    ...set('peerRttP99', Math.max(limits.generatorLag.value, halfMs / 4)),
+    ...set('walFsyncHealthyP99', Math.max(limits.walFsyncHealthyP99.value, halfMs / 4)),
+    // Assumed: lists that take that long themselves hold up others with a quarter of the bytes.
+    ...set('clientBytesPerS', limits.clientBytesPerS.value / (areReadsSlow ? 4 : 1)),
+  };
+}

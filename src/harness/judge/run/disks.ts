@@ -1,0 +1,108 @@
+/** What a run stores about the disks of its members, judged as in a diagnosis. */
+import { isMeasured, type MeasuredRun, type RunEvent, worstFirst } from '../../results/run/index.ts';
+import { waitedMs } from '../cpu-waits.ts';
+import { longestMs } from '../disk/bounds.ts';
+import { CHECKS, lacksSamples, OWN_DOUBTS, slowestFirst } from '../disk/checks.ts';
+import { heldUpIn, judgeMemberDisk, type LongCall, type MemberDisk } from '../disk/members.ts';
+import type { DiskCheck, Doubt } from '../disk/shapes.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import { ALL_MEMBERS, runWaits } from './timeline.ts';
+
+/** The path that names each check among the reasons of a run. */
+export const DISK_METRICS: Readonly<Record<string, string>> = {
+  stall: 'server.walFsyncMs.max',
+  'wal-fsync': 'server.walFsyncMs.p99',
+  'backend-commit': 'server.backendCommitMs.p99',
+  'write-wait': 'server.writeWaitMs.p99',
+};
+
+/** A model slows only the WAL down: the commits go to the disk of this machine. */
+function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === undefined): MemberDisk[] {
+  const { server, target, events = [], durationS } = run;
+  if (run.total.scheduled === 0 || !isMeasured(server.walFsyncMs)) return [];
+  const members = server.members ?? [{ ...server, name: undefined, windows: [], heldUp: undefined }];
+  return members.map(({ name: member, windows = [], ...whole }) => {
+    const isOwn = (one: { member?: string | undefined }): boolean => one.member === (member ?? one.member);
+    const own = events.filter(isOwn);
+    const hasCommits = countsCommits && (member !== undefined || isMeasured(server.backendCommitMs));
+    // Writes wait for a member that the profile pauses, whatever its disk.
+    const hasWaits = !own.some(({ kind }) => kind === 'fault') && isMeasured(whole.walFsyncMs);
+    const heldUp = whole.heldUp ?? heldUpIn(whole.walFsyncMs, durationS * (member === undefined ? target.members : 1));
+    const timings = [{ ...whole, heldUp, fromS: undefined, toS: undefined }, ...windows].map((window) => ({
+      ...(window.fromS !== undefined && { fromS: window.fromS, toS: window.toS }),
+      walFsyncMs: window.walFsyncMs,
+      backendCommitMs: hasCommits ? window.backendCommitMs : undefined,
+      heldUp: hasWaits ? window.heldUp : undefined,
+    }));
+    const longest = longestMs(whole.walFsyncMs, timings[0]!.backendCommitMs) ?? [0, 0];
+    const longCalls = timedCalls({ fromS: 0, toS: Infinity, ms: longest }, own, run, hasCommits);
+    return { member, windows: timings, longCalls, waits: runWaits(run).filter(isOwn) };
+  });
+}
+
+/** The histogram of the whole run bounds its longest call, and the readings of each second tell when the long ones were. */
+function timedCalls(whole: LongCall, events: readonly RunEvent[], run: MeasuredRun, hasCommits: boolean): LongCall[] {
+  const calls = events.flatMap(({ kind, t, member, durationMs = 0, call }): LongCall[] => {
+    if (kind !== 'slow-fsync' || (call === 'commit' && !hasCommits)) return [];
+    const { metrics = {} } = run.samples?.find((sample) => sample.member === member && sample.t === t) ?? {};
+    const leastMs = metrics[`${call === 'commit' ? 'backendCommit' : 'walFsync'}LongestOverMs`] ?? whole.ms[0];
+    const mostMs = Math.min(durationMs, whole.ms[1]);
+    return [{ fromS: t - 1, toS: t, ms: [Math.min(leastMs, mostMs), mostMs] }];
+  });
+  const isPlanned = ({ fromS, toS, ms }: LongCall): boolean =>
+    events.some(({ kind, t }) => kind === 'fault' && t >= fromS - ms[1] / 1000 && t <= toS);
+  const isTimed = calls.some(({ ms }) => ms[1] >= whole.ms[0]);
+  const short: LongCall = { ...whole, ms: [0, Math.min(whole.ms[1], DEFAULT_THRESHOLDS.heartbeatDefault.value)] };
+  return [isTimed ? short : whole, ...calls.filter((call) => !isPlanned(call))];
+}
+
+/** By the name of each member. Judged by etcd's default timeouts: with longer ones, writes still wait. */
+export function checksByMember(run: MeasuredRun): Map<string, DiskCheck[]> {
+  const members = sharingMembers(run);
+  const checks = ['wal-fsync', 'backend-commit', 'write-wait'] as const;
+  // Only a probe gives reason to think that the disk is enough for one member.
+  const isInDoubt = members !== undefined && run.disk !== undefined && run.disk.verdict !== 'fail';
+  const doubts: Doubt[] = isInDoubt ? [{ code: 'shared', checks, rulesOut: ['fail'], members }] : [];
+  const judged = storedDisks(run).map((disk) => {
+    const found = judgeMemberDisk(disk, { isStrict: run.facts?.isStrict }, doubts);
+    return [disk.member ?? ALL_MEMBERS, found.map((check) => withRemedy(check, run))] as const;
+  });
+  return new Map(judged);
+}
+
+/** Of each check the worst member, and the worst check first. */
+export function memberChecks(run: MeasuredRun): DiskCheck[] {
+  const all = worstFirst([...checksByMember(run).values()].flat().sort(slowestFirst));
+  return worstFirst(Object.keys(CHECKS).flatMap((id) => all.find((check) => check.id === id) ?? []));
+}
+
+/** Assumed: a load of this length has the samples that a p99 needs. */
+const LONG_LOAD_S = 60;
+
+function withRemedy(check: DiskCheck, { disk, target, durationS }: MeasuredRun): DiskCheck {
+  if (!OWN_DOUBTS.includes(check.doubt) || check.doubt === 'not-measured') return check;
+  if (disk === undefined && target.diskModel === undefined) return { ...check, remedy: 'time-each-sync' };
+  const isShort = lacksSamples(check) && durationS < LONG_LOAD_S - 1;
+  return isShort ? { ...check, remedy: 'longer-load' } : { ...check, hasNoReserve: true };
+}
+
+/** Undefined if each member had a disk, or a model of one, to itself. */
+export function sharingMembers({ target }: MeasuredRun): number | undefined {
+  return target.colocated === true && target.members > 1 && target.diskModel === undefined ? target.members : undefined;
+}
+
+/** Whether the members missed a limit of the disk that one of them alone might meet. */
+export function overloadsSharedDisk(run: MeasuredRun): boolean {
+  return memberChecks(run).some(({ doubt }) => doubt === 'shared');
+}
+
+/** An upper bound of the longest sync, unless its member waited for a CPU for most of that time. Commits hold back no heartbeat. */
+export function longestSyncMs(run: MeasuredRun): number {
+  const ofDisk = storedDisks(run, false).flatMap(({ longCalls, waits }) =>
+    longCalls.flatMap(({ fromS, toS, ms: [, mostMs] }) => {
+      const cpuMs = waitedMs(waits, fromS - mostMs / 1000, toS);
+      return cpuMs < DEFAULT_THRESHOLDS.dominantShare.value * mostMs ? Math.min(mostMs, run.server.walFsyncMs.max!) : [];
+    }),
+  );
+  return Math.max(0, ...ofDisk);
+}

@@ -1,0 +1,75 @@
+/** Why a missed limit need not be the target's fault. A doubt excuses only the time that it measured. */
+import type { MeasuredRun, Threshold } from '../../results/run/index.ts';
+import { cpuShortage, longestWaitMs, type Shortage, waitsByMember } from '../cpu-waits.ts';
+import { stallLimitMs } from '../disk/stalls.ts';
+import type { Ruling } from '../ruling.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import { memberChecks } from './disks.ts';
+import { LATENCY_METRIC, timeSpent } from './time-spent.ts';
+import { runWaits } from './timeline.ts';
+
+export type Excuse =
+  | Ruling<'short-of-cpu', { doubt: 'cpu'; shortage: Shortage }>
+  | Ruling<'shared-disk', { doubt: 'shared' }>
+  | Ruling<'late-generator', { doubt: 'generator'; measured: number }>
+  | Ruling<'only-generator-slow' | 'generator-at-limit', { doubt: 'generator' }>;
+
+export function meets(figure: number, { comparison, value }: Threshold): boolean {
+  return { '<': figure < value, '<=': figure <= value, '>': figure > value, '>=': figure >= value, '=': figure === value }[comparison];
+}
+
+export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: number): Excuse | undefined {
+  const { generator, total } = run;
+  const { metric } = threshold;
+  const isLatency = /(responseMs|serviceMs)\.\w+$/.test(metric);
+  const isRate = /\.(ratePerS|completedShare|completed|skipped)$/.test(metric);
+  const codes = Object.keys(total.errorsByCode ?? {});
+  const isTimeout = /\.(errors|errorShare)$/.test(metric) && codes.join() === 'DEADLINE_EXCEEDED';
+  // No lack of CPU time makes etcd refuse a write.
+  if (!isLatency && (codes.includes('RESOURCE_EXHAUSTED') || !(isRate || isTimeout))) return undefined;
+  const disks = memberChecks(run);
+  const isDisk = disks[0]?.verdict === 'fail';
+  if (!isDisk && isOnlyGeneratorSlow(run)) return { id: 'only-generator-slow', doubt: 'generator' };
+  if (isTimeout) return undefined;
+  if (!isDisk && disks.some(({ doubt }) => doubt === 'shared')) return { id: 'shared-disk', doubt: 'shared' };
+  const shortage = isDisk ? undefined : testMachineShortage(run);
+  const ofCpu = shortage && ({ id: 'short-of-cpu', doubt: 'cpu', shortage } as const);
+  if (isRate) {
+    const served = 1 - (shortage?.share ?? 0);
+    const without = metric.endsWith('skipped') ? measured - (1 - served) * total.scheduled : measured / served;
+    if (meets(threshold.comparison === '=' ? Math.max(0, without) : without, threshold)) return ofCpu;
+    return generator.saturated ? { id: 'generator-at-limit', doubt: 'generator' } : undefined;
+  }
+  // A response time starts at the scheduled time. A service time starts when the request is sent.
+  const lateMs = (metric.includes('responseMs') ? (generator.scheduleLagMs?.p99 ?? 0) : 0) + (generator.eventLoopDelayP99Ms ?? 0);
+  const cpuMs = (ofCpu && timeSpent(run, LATENCY_METRIC.test(metric) ? [metric] : []).ms.cpu) ?? 0;
+  if (!meets(measured - lateMs - cpuMs, threshold)) return undefined;
+  return cpuMs > lateMs ? ofCpu : { id: 'late-generator', doubt: 'generator', measured: lateMs };
+}
+
+/** A leader that was kept from a CPU for an election timeout loses its office on any disk. */
+export function excuseForElections(run: MeasuredRun): Excuse | undefined {
+  const shortage = testMachineShortage(run);
+  const longestMs = Math.max(0, ...waitsByMember(runWaits(run)).map(longestWaitMs));
+  return shortage && longestMs >= stallLimitMs(run.target.settings) ? { id: 'short-of-cpu', doubt: 'cpu', shortage } : undefined;
+}
+
+/**
+ * Members that were started for the run have the CPUs of the test machine. Those of a user's cluster are part of what is tested, and so
+ * are a pause that the profile plans, and all that one thread can do unless the question is about the disk.
+ */
+function testMachineShortage(run: MeasuredRun): Shortage | undefined {
+  const shortage = run.target.kind === 'endpoints' ? undefined : cpuShortage(runWaits(run));
+  const isPlanned = run.events?.some(({ kind }) => kind === 'fault') === true;
+  return isPlanned || (shortage?.id === 'saturated' && run.disk === undefined) ? undefined : shortage;
+}
+
+/** One request can meet several delays of a starved generator. The reads that etcdmark sends each second pass it by. */
+function isOnlyGeneratorSlow({ generator, total, samples = [] }: MeasuredRun): boolean {
+  const { dominantShare, generatorLagShare } = DEFAULT_THRESHOLDS;
+  const slowMs = total.responseMs.p99 ?? Infinity;
+  const lateMs = Math.max(generator.scheduleLagMs?.p99 ?? 0, generator.eventLoopDelayP99Ms ?? 0);
+  const reads = samples.flatMap(({ metrics }) => metrics['readMs'] ?? []);
+  const slowReads = reads.filter((ms) => ms > slowMs * generatorLagShare.value);
+  return lateMs >= slowMs * dominantShare.value && slowReads.length < reads.length * generatorLagShare.value;
+}

@@ -1,0 +1,109 @@
+/** The verdict on one run: a ruling for each of its limits. */
+import { figureAt, fullVolumeText, isMeasured, worstFirst, wrongAnswers } from '../../results/run/index.ts';
+import type { MeasuredRun, Probe, Reason, Threshold, Verdict } from '../../results/run/index.ts';
+import type { DiskCheck, Unsafe } from '../disk/shapes.ts';
+import { checksOf } from '../disk/stored.ts';
+import { unsafeVolume } from '../disk/volume.ts';
+import type { Ruling } from '../ruling.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import { DISK_METRICS, memberChecks } from './disks.ts';
+import { type Excuse, excuseForElections, excuseForMiss, meets } from './excuses.ts';
+
+/** `metric` is the path of the figure in the Run. */
+export type RunRuling = { readonly metric: string; readonly verdict: Verdict } & (
+  | Ruling<'nothing-measured' | 'cut-short' | 'volume-full' | 'audit' | 'probe' | 'modelled-fault'>
+  | Ruling<'unsafe-volume', { unsafe: Unsafe }>
+  | Ruling<'member-disk', { check: DiskCheck }>
+  | Ruling<'limit', { threshold: Threshold; excuse?: Excuse | undefined }>
+  | Ruling<'elections', { measured: number; excuse: Excuse | undefined }>
+  | Ruling<'metrics-end' | 'no-metrics', { members: readonly string[] }>
+);
+
+const UNSEEN_METRIC = 'server.unseenMembers';
+const ELECTIONS_METRIC = 'server.leaderChanges';
+
+/** The decisive ones first, so that the first has the verdict of the run. Errors on a full volume are no fault of the target. */
+export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
+  const { audit, disk, partial } = run;
+  const [unsafe, isFull] = [unsafeVolume(run), fullVolumeText(run) !== undefined];
+  const all: (RunRuling | false | undefined)[] = [
+    isFull && { id: 'volume-full', metric: 'total.errors', verdict: 'inconclusive' },
+    audit && { id: 'audit', metric: 'audit', verdict: wrongAnswers(audit).length > 0 ? 'fail' : 'pass' },
+    disk && probeRuling(disk),
+    unsafe && { id: 'unsafe-volume', metric: 'target.volume', verdict: 'fail', unsafe },
+    !isFull && partial && { id: 'cut-short', metric: 'partial', verdict: 'inconclusive' },
+    ...(isFull || run.total.scheduled === 0 ? [] : loadAndDisks(run)),
+    !isFull && modelledFault(run),
+  ];
+  const [first, ...others] = worstFirst(all.filter((one) => typeof one === 'object'));
+  return [first ?? { id: 'nothing-measured', metric: 'total.scheduled', verdict: 'inconclusive' }, ...others];
+}
+
+function probeRuling(probe: Probe): RunRuling {
+  const [{ id, doubt }] = checksOf(probe);
+  const metric = probe.verdict === 'pass' || id === 'wal-fsync' ? 'disk.walFsyncMs.p99' : 'disk.checks';
+  return { id: 'probe', metric, verdict: probe.verdict, doubt };
+}
+
+/** A fault of the disk stands before the slow answers that it causes. */
+function loadAndDisks(run: MeasuredRun): RunRuling[] {
+  const disks = memberChecks(run).map((check): RunRuling => {
+    const { id, verdict, doubt } = check;
+    return { id: 'member-disk', metric: DISK_METRICS[id]!, verdict, doubt, check };
+  });
+  const faults = disks.filter(({ verdict }) => verdict === 'fail');
+  return [...faults, ...elections(run), ...unseenMembers(run), ...limits(run), ...disks.slice(faults.length)];
+}
+
+/** A limit that is met stays met, however busy the load generator was, because response times include its delays. */
+function limits(run: MeasuredRun): RunRuling[] {
+  const { leastCompletedShare, mostErrorShare } = DEFAULT_THRESHOLDS;
+  const own = run.profile.thresholds ?? [];
+  const defaults: Threshold[] = [
+    { metric: 'total.completedShare', comparison: '>=', value: leastCompletedShare.value },
+    { metric: 'total.errorShare', comparison: '<=', value: mostErrorShare.value },
+  ];
+  return [...own, ...defaults.filter(({ metric }) => !own.some((one) => one.metric === metric))].map((threshold) => {
+    const measured = figureAt(run, threshold.metric);
+    const found = { id: 'limit', metric: threshold.metric, measured, needed: threshold.value, threshold } as const;
+    if (measured === undefined) return { ...found, verdict: 'inconclusive' };
+    if (meets(measured, threshold)) return { ...found, verdict: 'pass' };
+    const excuse = excuseForMiss(run, threshold, measured);
+    return { ...found, verdict: excuse ? 'inconclusive' : 'fail', doubt: excuse?.doubt, excuse };
+  });
+}
+
+/** Each fault that the run injects can cause one. */
+export function unplannedElections({ server, events = [] }: MeasuredRun): number {
+  return Math.max(0, (server.leaderChanges ?? 0) - events.filter(({ kind }) => kind === 'fault').length);
+}
+
+function elections(run: MeasuredRun): RunRuling[] {
+  const [metric, measured] = [ELECTIONS_METRIC, unplannedElections(run)];
+  // A profile with a limit of its own has planned for them.
+  if (measured === 0 || run.profile.thresholds?.some((one) => one.metric === metric)) return [];
+  const excuse = excuseForElections(run);
+  return [{ id: 'elections', metric, verdict: excuse ? 'inconclusive' : 'fail', measured, doubt: excuse?.doubt, excuse }];
+}
+
+function unseenMembers({ server, audit }: MeasuredRun): RunRuling[] {
+  const { unseenMembers: members = [] } = server;
+  const isBlind = !isMeasured(server.walFsyncMs) && audit?.acknowledgedWrites !== 0;
+  if (members.length === 0 && !isBlind) return [];
+  const wereSeen = !isBlind && members.every((name) => server.members?.some((one) => one.name === name));
+  return [{ id: wereSeen ? 'metrics-end' : 'no-metrics', metric: UNSEEN_METRIC, verdict: 'inconclusive', members }];
+}
+
+/** A model slows only the WAL down, and a short run can miss its stalls. Another load may be light enough for the real disk. */
+function modelledFault({ target: { diskModelFault: fault }, profile }: MeasuredRun): RunRuling | undefined {
+  const verdict = fault?.profile === profile.name ? 'fail' : 'inconclusive';
+  return fault && { id: 'modelled-fault', metric: 'target.diskModelFault', verdict };
+}
+
+export type Judged = Pick<Reason, 'metric' | 'verdict' | 'doubt'>;
+
+/** A figure of the load or of its members that was measured, and is beyond its limit. */
+export function isMiss({ metric, verdict, doubt = '' }: Judged): boolean {
+  const isOfLoad = /^(total|operations|server|watch)\./.test(metric) && metric !== UNSEEN_METRIC;
+  return isOfLoad && (verdict === 'fail' || (verdict === 'inconclusive' && /^(cpu|generator|shared)/.test(doubt)));
+}

@@ -1,0 +1,101 @@
+/** Where the slow requests of a run can have waited. Excuses, causes and the chart all use these figures. */
+import { endOf } from '../../results/merged-series.ts';
+import { figureAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
+import { sum } from '../../results/stats/index.ts';
+import { longestWaitMs, type Wait, waitedMs, waitsByMember } from '../cpu-waits.ts';
+import { median, quantile, QUICKEST_SHARE, type TimeSpent } from '../diagnosis/case.ts';
+import { memberChecks } from './disks.ts';
+import { runWaits } from './timeline.ts';
+
+export const LATENCY_METRIC = /(responseMs|serviceMs)\.(p\d+|max|mean)$/;
+const RATE_METRIC = /\.(ratePerS|skipped|stdDev)$/;
+
+/** For the first latency among the `missed` metrics, or else for the response p99. */
+export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpent {
+  const metric = missed.find((one) => LATENCY_METRIC.test(one)) ?? 'total.responseMs.p99';
+  const slowMs = figureAt(run, metric) ?? 0;
+  const figure = LATENCY_METRIC.exec(metric)![2] as 'p99';
+  const measured = run.series.filter(({ warmup }) => warmup !== true);
+  // A second with few requests, or with few of the slow kind, hides them in its percentile.
+  const [seconds = measured] = [figure, 'max' as const]
+    .map((name) => measured.filter(({ responseMs }) => (responseMs[name] ?? 0) >= slowMs / 2))
+    .filter((some) => some.length > 0);
+  const { samples: all = [], generator, operations, profile } = run;
+  const each = seconds.map((second) =>
+    all.filter(({ t, spanS = 1 }) => t > second.t - slowMs / 1_000 && t - spanS < endOf(second)),
+  );
+  /** In the middle one of these seconds, at the worst member. */
+  const usual = (of: (metrics: RunSample['metrics']) => number | undefined): number | undefined => {
+    const worst = each.flatMap((some) => highest(some.map(({ metrics }) => of(metrics))) ?? []);
+    return worst.length === 0 ? undefined : median(worst);
+  };
+  const longest = (...names: string[]): number | undefined =>
+    usual((metrics) => highest(names.map((name) => metrics[`${name}LongestOverMs`] ?? metrics[`${name}P99Ms`])));
+  const syncMs = usual((metrics) => metrics['walFsyncMeanMs']);
+  const lagMs = metric.includes('responseMs') ? generator.scheduleLagMs?.[figure] : undefined;
+  const confirmMs = run.target.links ? 2 * run.target.links.rttMs : highest(confirmTimesMs(run));
+  // etcd confirms reads in batches, so a read waits for the batch in progress, and then for its own.
+  const network = confirmMs && 2 * confirmMs;
+  // So does a write with syncs, at the leader and at a follower.
+  const laterSyncs = run.target.members === 1 ? 1 : 3;
+  const wal = syncMs && Math.max(syncMs, longest('walFsync')!) + laterSyncs * syncMs;
+  // A request that waits for the network or a slow disk needs no CPU meanwhile.
+  const activeMs = Math.max(0, slowMs - Math.max(network ?? 0, memberChecks(run)[0]?.verdict === 'fail' ? (wal ?? 0) : 0));
+  const limitMs = Math.min(slowMs / 2, profile.thresholds?.find((one) => one.metric === metric)?.value ?? Infinity);
+  const quick = measured.filter((second) => (second.responseMs[figure] ?? Infinity) < limitMs && !seconds.includes(second));
+  const cpuMs = highest(waitsByMember(runWaits(run)).map((waits) => cpuWaitMs(waits, seconds, quick, slowMs)));
+  const listsMs = Object.entries(operations).flatMap(([name, { serviceMs }]) => (name.startsWith('list') ? serviceMs.p50 : []));
+  const ms = {
+    generator: highest([lagMs, generator.eventLoopDelayP99Ms]),
+    network,
+    wal,
+    apply: longest('apply', 'backendCommit'),
+    read: highest([longest('range'), ...listsMs]),
+    cpu: cpuMs && Math.min(activeMs, cpuMs),
+  };
+  const wasLimited = (run.total.skipped > 0 && run.total.errors === 0) || missed.some((one) => RATE_METRIC.test(one));
+  const isSlow = slowMs > 0 && (missed.includes(metric) || wasLimited);
+  return { slowMs, isSlow, samples: [...new Set(each.flat())], ms };
+}
+
+/** These come in many short pieces, so that one request meets only some of them. */
+const SCATTERED = ['steal-time', 'other-programs', 'crowded'] as const;
+
+/**
+ * How long one member can have kept a slow request waiting for a CPU: in its second, and while the queue before it built up. Scattered
+ * waits that the `quick` seconds have too explain no more than a quick request took.
+ */
+function cpuWaitMs(waits: readonly Wait[], slow: readonly SeriesPoint[], quick: readonly SeriesPoint[], slowMs: number): number {
+  if (slow.length === 0) return longestWaitMs(waits);
+  const perS = (second: SeriesPoint): number => waitedMs(waits, second.t, endOf(second), SCATTERED) / (second.spanS ?? 1);
+  const usualPerS = median(quick.map(perS));
+  const quickMs = Math.min(usualPerS, median(quick.map(({ responseMs }) => responseMs.p99 ?? 0)));
+  const each = slow.map((second) => {
+    const [sentS, toS] = [second.t - slowMs / 1000, endOf(second)];
+    const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? -Infinity;
+    const fromS = Math.min(sentS, Math.max(caughtUpS, waits[0]!.fromS, quick.findLast(({ t }) => t < second.t)?.t ?? 0));
+    const usualMs = Math.min(usualPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED));
+    // A point of a long run spans many seconds, whose waits did not all hit one request.
+    return (waitedMs(waits, fromS, toS) - usualMs) / (fromS < sentS ? 1 : (second.spanS ?? 1));
+  });
+  return quickMs + sum(each) / each.length;
+}
+
+function highest(values: readonly (number | null | undefined)[]): number | undefined {
+  const known = values.filter((value) => typeof value === 'number');
+  return known.length === 0 ? undefined : Math.max(...known);
+}
+
+/**
+ * For each member, how long the network delays a read: at a follower by a round trip to the leader, and one from there to a majority.
+ * Under load, a read also waits for syncs and in queues, so only as much counts as it took before the load.
+ */
+export function confirmTimesMs({ samples = [] }: MeasuredRun): number[] {
+  const timed = samples.filter(({ metrics }) => 'readMs' in metrics);
+  return [...new Set(timed.map(({ member }) => member))].map((name) => {
+    const own = timed.filter(({ member }) => member === name).map(({ metrics }) => metrics);
+    const times = (call: string): number[] => own.map((metrics) => metrics[call]!);
+    const underLoadMs = quantile(times('readMs'), QUICKEST_SHARE) - quantile(times('pingMs'), QUICKEST_SHARE);
+    return Math.max(0, Math.min(own[0]!['idleConfirmMs'] ?? Infinity, underLoadMs));
+  });
+}

@@ -1,0 +1,100 @@
+/** Reads the samples that a run stores as a timeline, which is what the rules know. */
+import { definedOf } from '../../../common/base/defined.ts';
+import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
+import type { Buckets } from '../../results/run/buckets.ts';
+import type { Latency, MeasuredRun, RunSample } from '../../results/run/index.ts';
+import { cpuWaits, type Wait } from '../cpu-waits.ts';
+import { isNearQuota } from '../quota.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+
+/** Stands for the members of a run that has only the sum of their figures. */
+export const ALL_MEMBERS = 'the cluster';
+
+/** `some` are the samples to look at. The size of the database, syncs and commits are those of the whole run. */
+export function runTimeline(run: MeasuredRun, some: readonly RunSample[]): Timeline {
+  const { startedAt, durationS, server, target, total, events = [], samples: all = [] } = run;
+  const disks = server.members ?? [{ ...server, name: ALL_MEMBERS }];
+  const names = [...new Set([...all.map(({ member }) => member), ...disks.map(({ name }) => name)])];
+  // etcd also has this code for too many requests.
+  const isFull = isAtQuota(run) && total.errorsByCode?.['RESOURCE_EXHAUSTED'] !== undefined;
+  const samples = (names.length === 0 ? [ALL_MEMBERS] : names).flatMap((member): MemberSample[] => {
+    const disk = disks.find(({ name }) => name === member);
+    const taken = some.filter((sample) => sample.member === member).map((sample) => memberSample(sample, run));
+    const whole = definedOf({
+      syncs: disk && bucketsOf(disk.walFsyncMs),
+      commits: disk && bucketsOf(disk.backendCommitMs),
+      databaseBytes: server.dbSizeBytes ?? undefined,
+      inUseBytes: server.dbInUseBytes ?? undefined,
+      quotaBytes: target.settings?.quotaBackendBytes,
+      alarms: isFull ? ['NOSPACE'] : [],
+      leaderChanges: server.leaderChanges ?? undefined,
+    });
+    const last = { member, t: 0, seconds: 0, answerMs: 0, ...taken.pop(), ...whole };
+    const lastSign = events.findLast((event) => event.member === member && event.kind.startsWith('member-'));
+    const isGone = lastSign?.kind === 'member-down';
+    return [...taken, last, ...(isGone ? [{ member, t: durationS, seconds: 0, answerMs: null }] : [])];
+  });
+  const members = [...new Set(samples.map(({ member }) => member))].map((name) => ({
+    name,
+    endpoint: name === ALL_MEMBERS ? '' : name,
+    ...definedOf({ electionMs: target.settings?.electionTimeoutMs }),
+    ...(runWaits(run).some(({ member }) => member === name) && { local: { pid: 0, disks: [] } }),
+  }));
+  return { startedAt, durationS, members, samples: samples.sort((a, b) => a.t - b.t), machine: [] };
+}
+
+export function isAtQuota({ server, target }: MeasuredRun): boolean {
+  return isNearQuota(server.dbSizeBytes ?? 0, target.settings?.quotaBackendBytes ?? 0);
+}
+
+/** Most rules ask for them. */
+const decoded = new WeakMap<readonly RunSample[], Wait[]>();
+
+export function runWaits(run: MeasuredRun): Wait[] {
+  const { samples = [] } = run;
+  if (!decoded.has(samples)) decoded.set(samples, cpuWaits(samples.map((sample) => memberSample(sample, run))));
+  return decoded.get(samples)!;
+}
+
+function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run: MeasuredRun): MemberSample {
+  const { answerMs = 0, pingMs, readMs, isLeader } = metrics;
+  const counted = (name: string): number => (metrics[`${name}PerS`] ?? 0) * seconds;
+  return {
+    member,
+    t,
+    seconds,
+    // The metrics are asked for after the other calls.
+    answerMs: answerMs + (pingMs ?? 0),
+    ...definedOf({ statusMs: pingMs, readMs, process: kernelFigures(metrics, seconds, run) }),
+    isLeader: isLeader === 1,
+    lateHeartbeats: Math.round(counted('heartbeatFailures')),
+    slowRequests: Math.round(counted('slowApplies')),
+    sentBytes: counted('clientSentBytes'),
+    ranges: counted('reads'),
+  };
+}
+
+/** Undefined for a member that runs elsewhere. */
+function kernelFigures(metrics: RunSample['metrics'], seconds: number, { target }: MeasuredRun): MemberSample['process'] {
+  const { cpuDeniedPercent, cpuPercent = 0, cpuWaitMeanMs = 0, cpuWaitsPerS, usedCpus = cpuPercent / 100 } = metrics;
+  if (cpuDeniedPercent === undefined) return undefined;
+  const perS = (name: string): number | undefined => metrics[name] && metrics[name] * seconds;
+  const percent = (name: string): number => (perS(`cpu${name}Percent`) ?? 0) / 100;
+  return {
+    isStopped: false,
+    // A bundled member works in one thread.
+    isSaturated: target.kind === 'bundled' && cpuPercent >= DEFAULT_THRESHOLDS.cpuBusy.value,
+    ranS: usedCpus * seconds,
+    waitedS: cpuWaitsPerS === undefined ? percent('Denied') - percent('Stopped') : (perS('cpuWaitsPerS')! * cpuWaitMeanMs) / 1000,
+    throttledS: percent('Throttled'),
+    stolenS: percent('Stolen'),
+    stoppedS: percent('Stopped') - percent('Stolen'),
+    ...definedOf({ waits: perS('cpuWaitsPerS'), idleS: perS('idleCpus'), majorFaults: perS('majorFaultsPerS') }),
+    ...definedOf({ otherProgramsS: perS('otherProgramsCpus') }),
+  };
+}
+
+function bucketsOf({ buckets = [], count, mean }: Latency): Buckets {
+  const bounds = buckets.map(({ leMs, count }) => ({ leS: (leMs ?? Infinity) / 1_000, count }));
+  return { bounds, count, sumS: (count * (mean ?? 0)) / 1_000 };
+}

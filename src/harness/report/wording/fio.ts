@@ -1,0 +1,90 @@
+/** Makes stored probes from results of fio: one for each job with syncs. */
+import { definedOf } from '../../../common/base/defined.ts';
+import { latencyOfTimes, percentileMs } from '../../judge/disk/fio-times.ts';
+import { type FioJob, type FioObstacle, type JudgedFio, judgeFioJob, p99Of } from '../../judge/disk/fio.ts';
+import { bandOf, USUAL_CONFIDENCE } from '../../judge/disk/percentile.ts';
+import { isStall, stallLimitMs } from '../../judge/disk/stalls.ts';
+import { formatMs, type Probe, PROBE_SCHEMA_VERSION, type Warning } from '../../results/run/index.ts';
+import { remedyText, wordedCheck } from './disk-checks.ts';
+import { untestedText } from './probe.ts';
+
+type Budget = NonNullable<Probe['budget']>;
+
+export function fioResults(jobs: readonly FioJob[], file: string, budget: Budget, confidence = USUAL_CONFIDENCE): Probe[] {
+  return jobs.flatMap((job, i): Probe[] => {
+    const { syncs, version } = job;
+    if (syncs === undefined) return [];
+    const judged = judgeFioJob(job, jobs, budget, confidence);
+    const { obstacle, shown, samples, p99IntervalMs } = judged;
+    const checks = judged.checks.map((check) => ({
+      ...wordedCheck(check),
+      ...(obstacle && check.doubt === obstacle.id && { next: obstacleText(obstacle) }),
+    }));
+    const { id, verdict, next } = checks[0]!;
+    const [p50Ms, p999Ms] = [percentileMs(syncs, 50), percentileMs(syncs, 99.9)];
+    const probe: Probe = {
+      schemaVersion: PROBE_SCHEMA_VERSION,
+      kind: 'probe',
+      path: jobs.length === 1 ? file : `${file}, job ${i + 1} (${job.name})`,
+      ...(job.durationMs !== undefined && { durationS: job.durationMs / 1000 }),
+      recipe: 'fio',
+      verdict,
+      checks,
+      ...definedOf({
+        decidedBy: verdict === 'pass' || id === 'wal-fsync' ? undefined : id,
+        next: verdict === 'pass' ? untestedText('/var/lib/etcd') : next,
+      }),
+      band: bandOf(p99Of(shown)),
+      walFsyncMs: latencyOfTimes(shown, job.samples),
+      p99IntervalMs,
+      confidence,
+      budgetMs: budget.p99Ms,
+      budget,
+      ...(p50Ms !== undefined && p999Ms !== undefined && { fio: { version, samples, p50Ms, p99Ms: p99Of(syncs), p999Ms } }),
+      volume: { device: null, model: null, filesystem: null, mountOptions: null, rotational: null, class: null },
+      warnings: [...warnings(job, judged), { code: 'from-fio', text: originText(job, jobs) }],
+    };
+    return [probe];
+  });
+}
+
+/** Source: errno(3). */
+const ERRORS: Readonly<Record<number, string>> = { 5: 'I/O error', 13: 'permission denied', 28: 'no space left' };
+
+function obstacleText(obstacle: FioObstacle): string {
+  if (obstacle.id !== 'fio-failed') return remedyText(obstacle.id)!;
+  const { name, error } = obstacle.job;
+  return `Job '${name}' ended with error ${error} (${ERRORS[error] ?? 'see its output'}). Fix that, and run fio again.`;
+}
+
+function warnings({ syncs, writes }: FioJob, { checks, obstacle, writesWaited, longestMs }: JudgedFio): Warning[] {
+  const found: Warning[] = [];
+  if (obstacle && checks[0]!.doubt === obstacle.id)
+    found.push({ code: obstacle.id, text: obstacleText(obstacle), rulesOutVerdict: true });
+  if (writesWaited) {
+    const figure = p99Of(writes!) > 0 ? `p99 ${formatMs(p99Of(writes!))}` : `minimum ${formatMs(writes!.minMs ?? 0)}`;
+    const text = `The writes waited, as with --direct or --sync: ${figure}. The syncs after them: p99 ${formatMs(p99Of(syncs!))}.`;
+    found.push({ code: 'fio-writes-wait', text });
+  }
+  if (isStall(longestMs)) {
+    const call = longestMs === syncs!.maxMs ? 'sync' : 'write';
+    const text = `The longest ${call} took ${formatMs(longestMs)}; a stall of ${formatMs(stallLimitMs())} can cost etcd its leader.`;
+    found.push({ code: 'fio-stall', text });
+  }
+  return found;
+}
+
+/** The jobs without syncs that a warning names. */
+const MOST_NAMED_JOBS = 10;
+
+function originText({ version, name, samples }: FioJob, jobs: readonly FioJob[]): string {
+  const unjudged = jobs.filter(({ syncs }) => syncs === undefined);
+  return [
+    `These are results of ${version}, job '${name}'. The volume is unknown, and the samples are assumed to be independent.`,
+    samples === undefined ? 'Their number is a lower bound.' : [],
+    unjudged.slice(0, MOST_NAMED_JOBS).map((job) => `Job '${job.name}' has no syncs and is not judged.`),
+    unjudged.length > MOST_NAMED_JOBS ? `Nor are ${unjudged.length - MOST_NAMED_JOBS} more.` : [],
+  ]
+    .flat()
+    .join(' ');
+}

@@ -1,0 +1,67 @@
+/** Why a run missed a limit, in words: those of a diagnosis, unless a run has better ones. */
+import { definedOf } from '../../../../common/base/defined.ts';
+import { capacity } from '../../../judge/capacity.ts';
+import { CHECKS } from '../../../judge/disk/checks.ts';
+import type { MissedLimit } from '../../../judge/diagnosis/case.ts';
+import type { CauseRuling } from '../../../judge/diagnosis/cause.ts';
+import type { RunCauses } from '../../../judge/run/cause.ts';
+import { sharingMembers } from '../../../judge/run/disks.ts';
+import type { RunCause } from '../../../results/run/index.ts';
+import { causeWords } from '../diagnosis/answer.ts';
+import { CLOSER } from '../diagnosis/load.ts';
+import { namesText, present } from '../diagnosis/phrases.ts';
+import { checkNames, checkText, remedyText, sharedDiskText } from '../disk-checks.ts';
+
+type Words = Pick<RunCause, 'because' | 'evidence' | 'steps'>;
+
+export function wordedCause({ causes, context }: RunCauses): RunCause {
+  const all = causes.map((found) => {
+    const { because, detail, evidence, steps } = causeWords(found, context);
+    const words = { because, evidence: present([detail, ...evidence]), steps, ...forRun(found, context.miss) };
+    const member = found.cause === 'quota' ? undefined : found.member;
+    return { cause: found.cause, code: found.id, ...definedOf({ member }), ...words };
+  });
+  const [first = unexplained(context.miss), ...others] = all;
+  const also = others.flatMap(({ cause, because }) => (cause === 'unknown' ? [] : `Also, ${because}. That can be a consequence.`));
+  // A command at the end gets no full stop, so that it can be pasted.
+  const steps = first.steps.map((step) => (/\.$|: (etcdmark |--|go )/.test(step) ? step : `${step}.`));
+  return { ...first, evidence: [...first.evidence, ...also], steps };
+}
+
+function forRun(found: CauseRuling, { run }: MissedLimit): Partial<Words> {
+  const { target, facts = {} } = run;
+  const alone = remedyText('shared', { hasLinks: target.links !== undefined })!;
+  if (found.cause === 'quota' && target.kind !== 'endpoints') {
+    const flag = `--quota-backend-bytes=${capacity({ run, facts })[0]!.recommended}`;
+    return { steps: [`Start the members with a larger quota: --etcd-flag=${flag}`] };
+  }
+  if (found.id === 'slow-network') return { steps: [CLOSER] };
+  if (found.id === 'flooding-client') return { steps: ['Let clients read less: lists in small pages or from a cache, and fewer watches'] };
+  if (found.id !== 'slow-disk') return {};
+  const { check } = found.disk;
+  const [sharing, { neighbour, diskModel }] = [sharingMembers(run), target];
+  const slow = [found.disk, ...found.others].flatMap((one) => (one.check?.id === check!.id && one.check.member) || []);
+  const names = slow.length === 0 || sharing ? 'etcd' : namesText(slow);
+  const what = checkNames(check!.id).fault + (neighbour ? ` beside ${neighbour}` : '');
+  const remedies = [
+    neighbour && 'Give etcd a disk of its own. To see whether that is enough, run this again without --neighbour',
+    diskModel && 'Choose a faster disk: etcdmark disks',
+    check!.id === 'wal-fsync' ? `Move the data of ${names} to a faster disk that nothing else uses` : remedyText(CHECKS[check!.id].remedy!),
+  ];
+  return {
+    because: `the disk ${slow.length > 1 && !sharing ? `${what} on ${names}` : `of ${names} ${what}`}`,
+    evidence: present([`${checkText(check!)}.`, sharing !== undefined && `${sharedDiskText(sharing)}.`]),
+    steps: present([sharing !== undefined && check!.id !== 'stall' && run.disk?.verdict !== 'fail' && alone, present(remedies)[0]]),
+  };
+}
+
+function unexplained({ run: { server, target }, isSlow, ms }: MissedLimit): RunCause {
+  const steps = present([
+    server.walFsyncMs.count === 0 && target.kind === 'endpoints' && 'Add --metrics-endpoints with the addresses at which the members serve /metrics',
+    isSlow
+      ? 'If the load is simply too much, etcdmark run with --find-knee finds the highest rate that the target can take'
+      : 'Look at the logs of the members at that time',
+  ]).slice(0, 1);
+  const evidence = present([isSlow && ms.cpu === undefined && 'Waits for a CPU are seen only for members of this machine.']);
+  return { cause: 'unknown', because: 'nothing that was measured explains it', evidence, steps };
+}
