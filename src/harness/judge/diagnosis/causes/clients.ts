@@ -5,13 +5,8 @@ import { addBuckets, countOver, longestMs } from '../../../results/run/buckets.t
 import { longestOf, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { slowCalls, type SlowCalls } from '../slow-calls.ts';
 
-interface Reads {
-  readonly count: number;
-  readonly seconds: number;
-  readonly slow: number;
-  /** Undefined if none was timed. */
-  readonly longestMs: number | undefined;
-}
+/** `longestMs` is undefined if none was timed. */
+type Reads = Readonly<{ count: number; seconds: number; slow: number; longestMs: number | undefined }>;
 
 export type ClientCause =
   | Found<'flooding-client', { measured: number; reads: Reads }>

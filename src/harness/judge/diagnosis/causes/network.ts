@@ -1,27 +1,15 @@
 /** A slow network between the members. */
 import type { Thresholds } from '../../thresholds.ts';
-import {
-  isWatched,
-  median,
-  nameOfId,
-  quantile,
-  QUICKEST_SHARE,
-  type Case,
-  type Found,
-  type Observed,
-} from '../case.ts';
+import { isWatched, median, nameOfId, quantile, QUICKEST_SHARE } from '../case.ts';
+import type { Case, Found, Observed } from '../case.ts';
 import { addBuckets, longestMs, quantileOverMs } from '../../../results/run/buckets.ts';
 import { groupedBy, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
 import { syncsQuickly } from './disk.ts';
 
-export interface RoundTrip {
-  readonly member: string;
-  /** The leader, if there is none. */
-  readonly peer?: string;
-  readonly ms: number;
-}
+/** Without a peer, it is to the leader. */
+export type RoundTrip = Readonly<{ member: string; peer?: string; ms: number }>;
 
 /** `events` has the first about each peer. */
 type Failures = { reporter: string; peers: string[]; count: number; events: MemberEvent[] };

@@ -9,22 +9,15 @@ import { heavyReads } from './clients.ts';
 import { busyShare, isStarved } from './cpu.ts';
 
 /** The pauses of one member. `fromS` is when the first began. */
-interface Paused {
-  readonly member: string;
-  readonly count: number;
-  readonly longestMs: number;
-  readonly fromS: number;
-}
-
-/** What showed the longest pause, besides late answers. */
-export type PauseSign = 'signal' | 'log' | 'scrape';
+type Paused = Readonly<{ member: string; count: number; longestMs: number; fromS: number }>;
 
 interface Standstill {
   readonly paused: readonly Paused[];
   /** All members at once. That counts as one pause. */
   readonly isTogether: boolean;
   readonly count: number;
-  readonly signs: Readonly<Record<PauseSign, boolean>>;
+  /** What showed the longest pause, besides late answers. */
+  readonly signs: Readonly<Record<'signal' | 'log' | 'scrape', boolean>>;
   readonly changesAfterPauses: number;
 }
 

@@ -20,6 +20,8 @@ export interface CauseWords {
   readonly because: string;
   /** The sentences with its figures and the leader changes. */
   readonly detail: string | undefined;
+  /** A last sentence, and the one that names the limit. A run may have no use for them. */
+  readonly remark: string | undefined;
   readonly limit: string | undefined;
   readonly evidence: string[];
   readonly steps: string[];
@@ -37,7 +39,16 @@ export function causeWords(found: CauseRuling, context: Case): CauseWords {
   const first = `${opening === 'inconclusive' ? 'Inconclusive: ' : ''}${clause}${extent}${detail ? '' : changes}.`;
   const text = present([first, detail, parts.remark]).join(' ');
   const [evidence, steps] = [present(parts.evidence), present(parts.steps)];
-  return { because, detail, limit, evidence, steps, text, isClause: opening === undefined };
+  return {
+    because,
+    detail,
+    remark: parts.remark || undefined,
+    limit,
+    evidence,
+    steps,
+    text,
+    isClause: opening === undefined,
+  };
 }
 
 export function wordAnswer(found: readonly [Explanation, ...Explanation[]], context: Case): Answer {

@@ -152,22 +152,17 @@ function repairSteps(majority: string, name: string, info: Partial<MemberInfo>):
 }
 
 export const START: Wording<StartCause, Parts, Case> = {
-  'failed-start': ({ member, event, restarts }, { timeline }) => {
-    const [why, ...steps] = event.refusal ? refusals(memberNamed(timeline, member))[event.refusal] : [];
-    const otherwise = [
-      'Fix what its error reports. Keep its data directory',
-      ...(timeline.gaps ?? []).map(({ next }) => next),
-    ];
-    return {
-      because: `${member} does not start${why ? `: ${why}` : ''}`,
-      opening: 'name',
-      remark: systemdText(restarts),
-      evidence: [quoteText(timeline, event)],
-      steps: why ? steps : otherwise,
-    };
-  },
+  'failed-start': ({ member, event, restarts }, { timeline }) => ({
+    because: `${member} does not start${event.refusal ? `: ${REFUSALS[event.refusal]}` : ''}`,
+    opening: 'name',
+    remark: systemdText(restarts),
+    evidence: [quoteText(timeline, event)],
+    steps: event.refusal
+      ? refusalSteps(event.refusal, memberNamed(timeline, member))
+      : ['Fix what its error reports. Keep its data directory', ...(timeline.gaps ?? []).map(({ next }) => next)],
+  }),
   'earlier-failed-start': ({ member, event }, { timeline }) => ({
-    because: `${member} did not start${event.refusal ? `: ${refusals({})[event.refusal][0]}` : ''}`,
+    because: `${member} did not start${event.refusal ? `: ${REFUSALS[event.refusal]}` : ''}`,
     opening: 'name',
     remark: 'It was started again later.',
     evidence: [quoteText(timeline, event)],
@@ -175,53 +170,45 @@ export const START: Wording<StartCause, Parts, Case> = {
   }),
 };
 
-function refusals(member: Partial<MemberInfo>): Record<Refusal, [why: string, ...steps: string[]]> {
+const REFUSALS: Readonly<Record<Refusal, string>> = {
+  removed: 'it was removed from the cluster',
+  unit: 'systemd cannot run it',
+  settings: 'etcd refuses its settings',
+  'no-data': 'the cluster knows it, but its data directory is empty',
+  'member-list': 'its name or its list of members does not fit the cluster',
+  join: 'it cannot join the cluster',
+  version: 'its version does not fit its data or the cluster',
+  'in-use': 'another process has its port or its files',
+  address: 'it should listen on an address that its machine does not have',
+  certificate: 'it cannot load a certificate or its key',
+  access: 'it may not use its files',
+};
+
+function refusalSteps(refusal: Refusal, member: Partial<MemberInfo>): string[] {
   const directory = directoryText(member);
-  const rejoin =
-    member.distribution === 'k3s'
-      ? ['If it should be a member, restart k3s with --server of another server: it joins with an empty data directory']
-      : [
-          `If it should be a member, move ${directory} aside: it must be added again with an empty data directory`,
-          `Add it, here as the third member: ${runbookText('grow 2-to-3', member, { '--add': 'NAME=PEER-URL' })}`,
-        ];
+  if (refusal === 'removed' && member.distribution === 'k3s')
+    return [
+      'If it should be a member, restart k3s with --server of another server: it joins with an empty data directory',
+    ];
   return {
-    removed: ['it was removed from the cluster', ...rejoin],
-    unit: [
-      'systemd cannot run it',
-      'Check that the program, the user and the files that its unit names exist: systemctl cat UNIT',
+    removed: [
+      `If it should be a member, move ${directory} aside: it must be added again with an empty data directory`,
+      `Add it, here as the third member: ${runbookText('grow 2-to-3', member, { '--add': 'NAME=PEER-URL' })}`,
     ],
-    settings: [
-      'etcd refuses its settings',
-      'Correct the setting that the error names. Its data is not the cause, so keep it',
-    ],
+    unit: ['Check that the program, the user and the files that its unit names exist: systemctl cat UNIT'],
+    settings: ['Correct the setting that the error names. Its data is not the cause, so keep it'],
     'no-data': [
-      'the cluster knows it, but its data directory is empty',
       `Check that ${directory} is the right one, and that its volume is mounted`,
       `If its data is lost: ${runbookText('replace-member', member)}`,
     ],
-    'member-list': [
-      'its name or its list of members does not fit the cluster',
-      'Compare its name and its --initial-cluster with: etcdctl member list',
-    ],
-    join: [
-      'it cannot join the cluster',
-      'Check that it reaches the peer port of the other members, and that they are healthy: etcdmark diagnose',
-    ],
-    version: [
-      'its version does not fit its data or the cluster',
-      'Start the version of etcd that it ran before, or that the other members run',
-    ],
-    'in-use': ['another process has its port or its files', 'Find that process, which is often another etcd: ss -ltnp'],
-    address: [
-      'it should listen on an address that its machine does not have',
-      'Compare --listen-peer-urls and --listen-client-urls with: ip address',
-    ],
-    certificate: [
-      'it cannot load a certificate or its key',
-      'Check that the files exist, belong together, and can be read by the user of etcd',
-    ],
-    access: ['it may not use its files', `Check that ${directory} belongs to the user of etcd, and has the mode 700`],
-  };
+    'member-list': ['Compare its name and its --initial-cluster with: etcdctl member list'],
+    join: ['Check that it reaches the peer port of the other members, and that they are healthy: etcdmark diagnose'],
+    version: ['Start the version of etcd that it ran before, or that the other members run'],
+    'in-use': ['Find that process, which is often another etcd: ss -ltnp'],
+    address: ['Compare --listen-peer-urls and --listen-client-urls with: ip address'],
+    certificate: ['Check that the files exist, belong together, and can be read by the user of etcd'],
+    access: [`Check that ${directory} belongs to the user of etcd, and has the mode 700`],
+  }[refusal];
 }
 
 function memberNamed({ members }: Timeline, member: string | undefined): Partial<MemberInfo> {
