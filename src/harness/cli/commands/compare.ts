@@ -43,6 +43,11 @@ export const compareCommand = defineCommand({
     const ids = runs.map(({ id }) => id);
     const twice = ids.find((id, i) => ids.indexOf(id) < i);
     if (twice !== undefined) throw new UsageError(`run ${twice} is named twice: name each run once`);
+    if (args.history === undefined && runs.length % 2 === 1) {
+      throw new UsageError(
+        'compare needs pairs of runs, BASELINE CANDIDATE...: to show any number, use etcdmark report',
+      );
+    }
     const comparison =
       args.history === undefined
         ? pairComparison(compareStored(runs, args.machineChanged))

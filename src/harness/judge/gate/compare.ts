@@ -1,5 +1,4 @@
 /** Stored Runs side by side: which figures changed, and whether that can be told from noise. */
-import { UsageError } from '../../../common/base/errors.ts';
 import { figureAt, worstVerdict, type Run, type Verdict } from '../../results/run/index.ts';
 import { logRatios, ratioOf } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
@@ -39,11 +38,8 @@ const DECIDING = [
 /** With four pairs, one comparison in five could be a false alarm. */
 const LEAST_PAIRS = 5;
 
-/** `runs`: baseline, candidate, baseline, candidate and so on. `isMachineChanged`: each side may have its own machine. */
+/** `runs`: one or more pairs, each with the baseline first. `isMachineChanged`: each side may have its own machine. */
 export function compareStored(runs: readonly Run[], isMachineChanged = false): ComparedRuns<PairReason, PairNote> {
-  if (runs.length < 2 || runs.length % 2 === 1) {
-    throw new UsageError('compare needs pairs of runs, BASELINE CANDIDATE...: to show any number, use etcdmark report');
-  }
   const [baselines, candidates] = [runs.filter((_, i) => i % 2 === 0), runs.filter((_, i) => i % 2 === 1)];
   const pairs = baselines.length;
   const machines = differences(runs, MACHINE);

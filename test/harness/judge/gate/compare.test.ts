@@ -114,9 +114,4 @@ describe('compare', () => {
     expect(compare(base, wrong).verdict).toBe('fail');
     expect(compare(...pairs(0.5).with(1, wrong)).verdict).toBe('fail');
   });
-
-  it('needs pairs', () => {
-    expect(() => compare(base)).toThrow('compare needs pairs');
-    expect(() => compare(base, base, base)).toThrow('compare needs pairs');
-  });
 });
