@@ -18,7 +18,9 @@ export function decidingReason(runs: readonly Run[]): Decision | undefined {
       const all = loadReasons(run);
       // The stored verdict holds, also if today's rules would excuse its reason.
       const reasons: Reason[] = loadVerdict(run) === 'fail' && all[0] ? [{ ...all[0], verdict: 'fail' }] : all;
-      const counted = reasons.filter(({ verdict, metric }) => verdict !== 'pass' || metric === DISK_METRICS['wal-fsync']);
+      const counted = reasons.filter(
+        ({ verdict, metric }) => verdict !== 'pass' || metric === DISK_METRICS['wal-fsync'],
+      );
       return counted.map((reason) => ({ ...reason, load: run.profile.name }));
     });
   const ofProbe = probed && !isSettledByMembers(probed.disk!, runs) ? probed.reasons!.filter(isOfProbe) : [];
@@ -37,7 +39,9 @@ export function missingLoads(runs: readonly Run[]): Reason[] {
 /** A probe that stayed within its limits, but has too few samples to be sure, gets more from members on the same disk. */
 function isSettledByMembers(probe: Probe, runs: readonly Run[]): boolean {
   if (probe.verdict !== 'inconclusive' || probe.partial) return false;
-  const isWithin = checksOf(probe).every((one) => one.verdict === 'pass' || (lacksSamples(one) && leaning(one) === 'pass'));
+  const isWithin = checksOf(probe).every(
+    (one) => one.verdict === 'pass' || (lacksSamples(one) && leaning(one) === 'pass'),
+  );
   const areHealthy = runs.every((run) => isAsProbed(run) && loadVerdict(run) === 'pass');
   // They stand in for a probe, so their pass must be as sure as one.
   const limitMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;

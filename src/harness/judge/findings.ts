@@ -52,18 +52,28 @@ type Cause = CauseRuling['cause'] | undefined;
 function aboutDisk(run: MeasuredRun, cause: Cause): Found[] {
   const { disk, server, target } = run;
   const { unseenMembers: members = [] } = server;
-  const [checks, slower, isUnknown] = [memberChecks(run), slowerDisk(run), diskFigure({ run, facts: {} }) === undefined];
+  const [checks, slower, isUnknown] = [
+    memberChecks(run),
+    slowerDisk(run),
+    diskFigure({ run, facts: {} }) === undefined,
+  ];
   const isUnsafe = disk?.warnings.some((one) => one.isUnsafe) === true || unsafeVolume(run) !== undefined;
   const worst = worstCheck(run, checks, cause);
   const commits = checks.find(({ id }) => id === 'backend-commit');
   // Another cause of a miss slows the commits down too.
-  const areCommitsSlow = commits?.remedy && !commits.doubt && (!cause || (commits === checks[0] && commits.verdict === 'fail'));
+  const areCommitsSlow =
+    commits?.remedy && !commits.doubt && (!cause || (commits === checks[0] && commits.verdict === 'fail'));
   return [
     isUnsafe && { id: 'disk-unsafe', severity: 'critical' },
     !(worst?.id === 'disk-healthy' && (isUnsafe || slower || members.length > 0)) && worst,
     slower,
     // Whoever asks about a modelled disk has no such disk to measure.
-    !target.diskModel && (isUnknown || members.length > 0) && { id: 'disk-unknown', severity: 'unknown', members: isUnknown ? [] : members },
+    !target.diskModel &&
+      (isUnknown || members.length > 0) && {
+        id: 'disk-unknown',
+        severity: 'unknown',
+        members: isUnknown ? [] : members,
+      },
     ...(disk?.warnings ?? [])
       .filter(({ code, isUnsafe }) => warningRole(code) !== 'remark' && !isUnsafe)
       .map((warning): Found => ({ id: 'disk-warning', code: `disk-${warning.code}`, severity: 'warning', warning })),
@@ -74,7 +84,9 @@ function aboutDisk(run: MeasuredRun, cause: Cause): Found[] {
 /** The members can show a fault that the probe missed. Their other checks count only if there is no probe, and no model. */
 function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause): FindingRuling | undefined {
   const probed = run.disk && checksOf(run.disk)[0];
-  const members = checks.filter(({ verdict }) => verdict === 'fail' || (run.disk ?? run.target.diskModel) === undefined);
+  const members = checks.filter(
+    ({ verdict }) => verdict === 'fail' || (run.disk ?? run.target.diskModel) === undefined,
+  );
   const [check] = worstFirst([...(probed ? [probed] : []), ...members]);
   // If a member was held up, its syncs say nothing about its disk.
   if (check === undefined || check.id === 'safety' || (check !== probed && cause === 'cpu')) return undefined;
@@ -82,7 +94,12 @@ function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause
   // The p99 of the whole time can be healthy although the disk is not.
   const { band = 'healthy' } = diskFigure({ run, facts: {} }) ?? {};
   if (check.verdict === 'inconclusive')
-    return { id: 'disk-in-doubt', code: `disk-${band === 'healthy' ? 'inconclusive' : band}`, severity: 'unknown', check };
+    return {
+      id: 'disk-in-doubt',
+      code: `disk-${band === 'healthy' ? 'inconclusive' : band}`,
+      severity: 'unknown',
+      check,
+    };
   const kind = check.id === 'stall' ? 'stalls' : check.id === 'wal-fsync' && band !== 'healthy' ? band : 'failed-check';
   return { id: 'disk-fault', code: `disk-${kind}`, severity: kind === 'degraded' ? 'warning' : 'critical', check };
 }
@@ -96,7 +113,8 @@ function slowerDisk({ samples = [] }: MeasuredRun): FindingRuling | undefined {
       known.slice(from, to).map(({ metrics }) => metrics[name] ?? 0);
     const last = changePoints(values('walFsyncMeanMs', 0), { minimumSegment: slowerForS.value }).at(-1);
     if (last === undefined || last.after < last.before * slowerSyncs.value) return [];
-    if (median(values('appliesPerS', last.index)) > median(values('appliesPerS', 0, last.index)) * sameLoad.value) return [];
+    if (median(values('appliesPerS', last.index)) > median(values('appliesPerS', 0, last.index)) * sameLoad.value)
+      return [];
     const p99Ms = median(values('walFsyncP99Ms', last.index));
     return { member, t: known[last.index]!.t, beforeMs: last.before, afterMs: last.after, p99Ms };
   });
@@ -119,10 +137,17 @@ export const BOTTLENECKS = {
 function aboutLoad(run: MeasuredRun, explained: RunCauses | undefined): Found[] {
   const cause: string = explained?.causes[0]?.cause ?? 'unknown';
   const { answer, ...own } = BOTTLENECKS[cause as keyof typeof BOTTLENECKS] ?? { answer: 'server queue' };
-  const ofTestMachine = explained?.context.miss.doubted === 'cpu' && ({ code: 'busy-machine', severity: 'unknown' } as const);
+  const ofTestMachine =
+    explained?.context.miss.doubted === 'cpu' && ({ code: 'busy-machine', severity: 'unknown' } as const);
   return [
     explained
-      ? { id: 'bottleneck', code: `bottleneck-${answer.replace(' ', '-')}`, severity: 'warning', ...own, ...ofTestMachine }
+      ? {
+          id: 'bottleneck',
+          code: `bottleneck-${answer.replace(' ', '-')}`,
+          severity: 'warning',
+          ...own,
+          ...ofTestMachine,
+        }
       : run.total.scheduled > 0 && { id: 'bottleneck-none', severity: 'good' },
     ...slowGenerators(run),
     run.steadyState?.reached === false && { id: 'no-steady-state', severity: 'unknown' },
@@ -136,7 +161,9 @@ function slowGenerators({ generator: { each = [] } }: MeasuredRun): Found[] {
     const lateness = (['scheduleLagMs', 'serviceMs'] as const).flatMap((figure) => {
       const ms = (of: typeof one): number => of[figure][figure === 'serviceMs' ? 'p50' : 'p99'] ?? 0;
       const [ownMs, usualMs] = [ms(one), median(each.filter((other) => other !== one).map(ms))];
-      return ownMs > Math.max(usualMs * slowGenerator.value, usualMs + slowGeneratorMs.value) ? { figure, ownMs, usualMs } : [];
+      return ownMs > Math.max(usualMs * slowGenerator.value, usualMs + slowGeneratorMs.value)
+        ? { figure, ownMs, usualMs }
+        : [];
     });
     return lateness.length > 0 && { id: 'slow-generator', severity: 'warning', host: one.host, lateness };
   });
@@ -154,9 +181,20 @@ function aboutCluster(run: MeasuredRun, cause: Cause): Found[] {
     measured > 0 && { id, severity, measured };
   return [
     counted('leader-changes', unplannedElections(run), 'critical'),
-    cause !== 'quota' && isNearQuota(fileBytes, quotaBytes) && { id: 'quota-near', severity: 'critical', measured: fileBytes, needed: quotaBytes },
+    cause !== 'quota' &&
+      isNearQuota(fileBytes, quotaBytes) && {
+        id: 'quota-near',
+        severity: 'critical',
+        measured: fileBytes,
+        needed: quotaBytes,
+      },
     isFragmented &&
-      !(isStarted && events.some(({ kind }) => kind === 'compaction')) && { id: 'fragmented', severity: 'warning', measured: inUseBytes, needed: fileBytes },
+      !(isStarted && events.some(({ kind }) => kind === 'compaction')) && {
+        id: 'fragmented',
+        severity: 'warning',
+        measured: inUseBytes,
+        needed: fileBytes,
+      },
     !isStarted && target.members % 2 === 0 && counted('even-members', target.members),
     target.kind === 'bundled' && { id: 'bundled-target', severity: 'info' },
     counted('proposals-failed', server.proposalsFailed ?? 0),

@@ -97,8 +97,15 @@ export function probeDocument(parts: DocumentParts): Probe {
 function windowsOf({ main, probe, windows = [] }: RecipeResult, isLikeFio: boolean): Window[] {
   const { walFsyncMs, backendCommitMs } = probe;
   const hasWaits = isMeasured(walFsyncMs) && !isLikeFio;
-  const whole = { walFsyncMs: main.judgedMs, writeWaitMs: main.writeWaitMs, ...(isMeasured(walFsyncMs) && { backendCommitMs }) };
-  return [...main.windows, ...windows, whole].map((one) => ({ ...one, writeWaitMs: hasWaits ? one.writeWaitMs : undefined }));
+  const whole = {
+    walFsyncMs: main.judgedMs,
+    writeWaitMs: main.writeWaitMs,
+    ...(isMeasured(walFsyncMs) && { backendCommitMs }),
+  };
+  return [...main.windows, ...windows, whole].map((one) => ({
+    ...one,
+    writeWaitMs: hasWaits ? one.writeWaitMs : undefined,
+  }));
 }
 
 function slowestPeriod(windows: readonly Window[]): Probe['slowestPeriod'] {

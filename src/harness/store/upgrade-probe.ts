@@ -22,8 +22,10 @@ function todaysChecks(probe: Probe): Check[] {
   const all = checks.some(({ id }) => id === 'wal-fsync') ? checks : [...checks, p99];
   const deciding = all.find(({ id }) => id === decidedBy) ?? p99;
   return [{ ...deciding, verdict }, ...all.filter((check) => check !== deciding)].map((check): Check => {
-    if (check.verdict === 'pass') return check.id === 'stall' && isStall(check.measured ?? 0) ? { ...check, isWarning: true } : check;
-    if (check.verdict !== 'fail' || verdict !== 'fail') return { ...check, verdict: 'inconclusive', ...doubtAbout(check, probe) };
+    if (check.verdict === 'pass')
+      return check.id === 'stall' && isStall(check.measured ?? 0) ? { ...check, isWarning: true } : check;
+    if (check.verdict !== 'fail' || verdict !== 'fail')
+      return { ...check, verdict: 'inconclusive', ...doubtAbout(check, probe) };
     return { ...check, next: probe.warnings.find(({ isUnsafe }) => isUnsafe)?.next ?? usualRemedy(check) };
   });
 }
@@ -32,8 +34,15 @@ function p99Check(probe: Probe): Check {
   const { walFsyncMs, budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value, band } = probe;
   // A ladder judged its response times, and a probe without a WAL its commits.
   const ofRecipe = isMeasured(walFsyncMs) ? judgedRung(probe.ladder ?? [])?.responseMs : probe.backendCommitMs;
-  const [check] = judgeDisk([{ walFsyncMs: ofRecipe ?? walFsyncMs }], { thresholds: thresholdsFor(budgetMs, probe.budget?.source) });
-  return wordedCheck({ ...check!, verdict: band === 'healthy' ? 'pass' : 'inconclusive', doubt: undefined, remedy: undefined });
+  const [check] = judgeDisk([{ walFsyncMs: ofRecipe ?? walFsyncMs }], {
+    thresholds: thresholdsFor(budgetMs, probe.budget?.source),
+  });
+  return wordedCheck({
+    ...check!,
+    verdict: band === 'healthy' ? 'pass' : 'inconclusive',
+    doubt: undefined,
+    remedy: undefined,
+  });
 }
 
 function usualRemedy({ id }: Check): string | undefined {
@@ -41,7 +50,11 @@ function usualRemedy({ id }: Check): string | undefined {
 }
 
 function doubtAbout(check: Check, probe: Probe): Pick<Check, 'doubt' | 'because' | 'next'> {
-  const doubted = (doubt: string, next: string | undefined): ReturnType<typeof doubtAbout> => ({ doubt, because: doubtText(doubt), next });
+  const doubted = (doubt: string, next: string | undefined): ReturnType<typeof doubtAbout> => ({
+    doubt,
+    because: doubtText(doubt),
+    next,
+  });
   const obstacle = probe.warnings.find(({ rulesOutVerdict }) => rulesOutVerdict);
   if (obstacle !== undefined) return doubted(obstacle.code, remedyText(obstacle.code) ?? obstacle.text);
   const longer = `To decide, run etcdmark probe with --duration ${WINDOW_S / 60}m.`;

@@ -60,7 +60,7 @@ export const adviseCommand = defineCommand({
       if (fault !== undefined) context.stdout.write(`# ${`${fault.title}. ${fault.text}`.replace(/\s+/g, ' ')}\n`);
       return EXIT.done;
     }
-    const whole = stored.kind === 'run' ? advised[0]! : assessmentOf(advised);
+    const whole = stored.kind === 'run' ? runs[0]! : assessmentOf(runs);
     await print(args.json ? { schemaVersion: 1, kind: 'advice', findings, recommendations } : whole, args, context);
     return EXIT.done;
   },

@@ -32,7 +32,7 @@ const ORDER = [
   { rule: plannedFault },
   { rule: absentMember, isOutage: true },
   { rule: restartedMember },
-  { rule: limitedMember, places: ['cpu'], holdsUp: true },
+  { rule: limitedMember, places: ['cpu'] },
   { rule: slowDisk, places: ['wal', 'apply'] },
   { rule: coldDatabases, places: ['apply', 'read'] },
   { rule: floodingClient, places: ['read', 'apply', 'cpu'] },
@@ -45,7 +45,9 @@ const ORDER = [
   { rule: addedLinks, places: ['network'] },
   { rule: slowNetwork, places: ['network'] },
   { rule: distantGenerator },
-  { rule: shortOfCpu, places: ['cpu'], holdsUp: true },
+  // A disk that failed a check is a cause even if it explains less.
+  { rule: slowDisk },
+  { rule: shortOfCpu, places: ['cpu'] },
   { rule: busyMachine },
   { rule: longSyncs, places: ['wal'] },
   { rule: shortTimeouts },
@@ -70,7 +72,7 @@ interface Row {
   readonly places?: readonly Place[];
   /** It is the answer whatever else happened. */
   readonly isOutage?: true;
-  /** It also makes the syncs of its member slow. */
+  /** It also makes the syncs of its member slow, by a time that nobody measured. */
   readonly holdsUp?: true;
 }
 
@@ -92,25 +94,21 @@ export function findCauses(context: Case): [Explanation, ...Explanation[]] {
   return [first, ...others];
 }
 
-/** What the rules find, the best explanation first. */
+/** What the rules find, each cause once, the best explanation first. */
 export function rankedCauses(context: Case): CauseRuling[] {
   const { miss, isEpisode } = context;
-  const all = ROWS.filter(({ isOutage }) => !(isOutage && isEpisode)).flatMap((row) =>
-    [row.rule(context) ?? []].flat().map((found) => ({ ...row, found })),
-  );
+  // An inconclusive run first names the time that keeps it from a verdict.
   const isDoubted = ({ places }: Row): boolean => places !== undefined && places[0] === miss?.doubted;
-  const explaining = all
-    .filter((row) => isDoubted(row) || !miss || (row.places?.some((place) => miss.explains(miss.ms[place])) ?? true))
-    // An inconclusive run first names the time that keeps it from a verdict.
-    .sort((a, b) => Number(isDoubted(b)) - Number(isDoubted(a)));
-  const found = explaining.map((row) => row.found);
-  const disk = all.find((row) => row.found.id === 'slow-disk')?.found;
-  if (disk?.id !== 'slow-disk') return found;
-  const holdUps = explaining.flatMap((row) => (row.holdsUp ? row.found : []));
-  const others = found.filter((one) => one !== disk);
-  if (isConsequence(holdUps, context)) return [...others, { ...disk, doubt: 'consequence' }];
-  // A disk that failed a check is a cause even where something else took more time.
-  return found.includes(disk) ? found : [...others.filter(({ id }) => id !== 'doubtful-disk'), disk];
+  const explains = ({ places }: Row): boolean => !miss || !places || places.some((one) => miss.explains(miss.ms[one]));
+  const rows = [...ROWS.filter(isDoubted), ...ROWS.filter((row) => explains(row) && !(row.isOutage && isEpisode))];
+  const all = rows.flatMap(({ rule, holdsUp }) => [rule(context) ?? []].flat().map((found) => ({ found, holdsUp })));
+  const found = all
+    .map((one) => one.found)
+    .filter((one, i, each) => each.findIndex((other) => isSame(other, one)) === i);
+  const disk = found.find((one) => one.id === 'slow-disk');
+  const holdUps = all.flatMap((one) => (one.holdsUp ? one.found : []));
+  if (disk === undefined || !isConsequence(holdUps, context)) return found;
+  return [...found.filter((one) => one !== disk), { ...disk, doubt: 'consequence' }];
 }
 
 export function verdictOf(cause: CauseKind): Verdict {

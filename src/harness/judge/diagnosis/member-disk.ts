@@ -1,5 +1,11 @@
 /** The disk of one member, judged once for the cause, the check and the words "Not the disk". */
-import { addBuckets, type Buckets, latencyOfBuckets, quantileOverMs, quantileUnderMs } from '../../results/run/buckets.ts';
+import {
+  addBuckets,
+  type Buckets,
+  latencyOfBuckets,
+  quantileOverMs,
+  quantileUnderMs,
+} from '../../results/run/buckets.ts';
 import { type Verdict, worstFirst } from '../../results/run/index.ts';
 import { cpuWaits } from '../cpu-waits.ts';
 import { longestMs } from '../disk/bounds.ts';
@@ -110,7 +116,9 @@ function summarize(member: Observed, context: Case): MemberDisk | undefined {
     check,
     finding: findingFor(told, member),
     worstMs,
-    warning: checks.find(({ id, isWarning, measured }) => id === 'backend-commit' && isWarning && measured !== undefined),
+    warning: checks.find(
+      ({ id, isWarning, measured }) => id === 'backend-commit' && isWarning && measured !== undefined,
+    ),
   };
 }
 

@@ -77,7 +77,9 @@ export function withoutCause(context: Case): NoCause {
     syncUnderMs: underMs > 0 && underMs <= limits.walFsyncHealthyP99.value ? underMs : undefined,
     commitWarning: commitWarning(context),
     unseenPeers: unseenPeers(timeline),
-    withoutCommits: names(members.filter(({ syncs, answered }) => syncs.count > 0 && answered.every(({ commits }) => !commits))),
+    withoutCommits: names(
+      members.filter(({ syncs, answered }) => syncs.count > 0 && answered.every(({ commits }) => !commits)),
+    ),
     // A log cannot show whether its member came back. A sample can.
     stops: members.flatMap(({ events, answered }) => {
       const stop = lastStop(events);

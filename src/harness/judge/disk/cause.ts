@@ -14,7 +14,10 @@ const { dominantShare, throughputHeadroom } = DEFAULT_THRESHOLDS;
 const LARGE_COMMIT_BYTES = RECENT_BATCH_SIZES.at(-1)!.pages * PAGE_BYTES;
 
 /** A trait counts only if it takes much of the missed limit, or of the stall itself. Undefined if none does. */
-export function diskCause(probe: Measured, check: Pick<DiskCheck, 'id' | 'measured' | 'needed'>): DiskCause | undefined {
+export function diskCause(
+  probe: Measured,
+  check: Pick<DiskCheck, 'id' | 'measured' | 'needed'>,
+): DiskCause | undefined {
   const { traits, load, stalls, compaction, backendCommitMs, deviceUse } = probe;
   if (traits === undefined || load === undefined) return undefined;
   const { busySyncMs, idleSyncMs, bytesPerS, iops = Infinity } = traits;

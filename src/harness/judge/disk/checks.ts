@@ -44,7 +44,13 @@ export const CHECKS: Readonly<Record<CheckId, DiskRule>> = {
   iops: { unit: 'IOPS', source: OF_PLAN, remedy: 'more-iops', judge: (one) => judgeSpeed(one, 'iops') },
   stall: { unit: 'ms', source: 'electionDefault', remedy: 'find-stalls', judge: judgeStall },
   'wal-fsync': { unit: 'ms', source: 'walFsyncHealthyP99', remedy: 'faster-disk', judge: judgeSyncs },
-  'backend-commit': { unit: 'ms', source: 'backendCommitP99', remedy: 'faster-commits', warns: true, judge: judgeCommits },
+  'backend-commit': {
+    unit: 'ms',
+    source: 'backendCommitP99',
+    remedy: 'faster-commits',
+    warns: true,
+    judge: judgeCommits,
+  },
   'write-wait': { unit: 'ms', source: 'writeWait', remedy: 'find-stalls', judge: judgeWriteWait },
 };
 
@@ -76,7 +82,13 @@ function judgeCommits({ backendCommitMs }: Subject, limits: Limits): Found | und
   const found = byP99(backendCommitMs, commitLimitMs(limits), limits.confidence);
   if (limits.isStrict || (found.verdict !== 'pass' && backendCommitMs.count > 0)) return found;
   const needed = limits.thresholds.backendCommitP99.value;
-  return { ...found, verdict: 'pass', needed, isTarget: true, ...((found.measured ?? Infinity) >= needed && { isWarning: true }) };
+  return {
+    ...found,
+    verdict: 'pass',
+    needed,
+    isTarget: true,
+    ...((found.measured ?? Infinity) >= needed && { isWarning: true }),
+  };
 }
 
 /** From here on commits fail. */
@@ -189,8 +201,11 @@ function withDoubts(id: CheckId, subject: Subject, found: Found, thresholds: Thr
 }
 
 function isDoubtedBy({ checks, rulesOut, excuses }: Doubt, id: CheckId, found: Found): boolean {
-  const isExcused = ([name, lost]: [string, number]): boolean => lost <= (excuses?.[name as keyof LostTime] ?? Infinity);
-  const isRuledOut = [found.verdict, leaning({ ...found, unit: CHECKS[id].unit })].some((one) => rulesOut.includes(one));
+  const isExcused = ([name, lost]: [string, number]): boolean =>
+    lost <= (excuses?.[name as keyof LostTime] ?? Infinity);
+  const isRuledOut = [found.verdict, leaning({ ...found, unit: CHECKS[id].unit })].some((one) =>
+    rulesOut.includes(one),
+  );
   return checks.includes(id) && isRuledOut && Object.entries(found.excess ?? {}).every(isExcused);
 }
 

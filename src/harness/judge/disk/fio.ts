@@ -58,7 +58,9 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   const longestMs = Math.max(syncs.maxMs ?? 0, writes?.maxMs ?? 0);
   const failed = [job, ...all.filter((one) => one.syncs === undefined)].find(({ error }) => error !== 0);
   const obstacle = failed ? ({ id: 'fio-failed', job: failed } as const) : findObstacle(job, syncs, budget, confidence);
-  const doubts: Doubt[] = obstacle ? [{ code: obstacle.id, checks: ['wal-fsync'], rulesOut: ['pass', 'inconclusive'] }] : [];
+  const doubts: Doubt[] = obstacle
+    ? [{ code: obstacle.id, checks: ['wal-fsync'], rulesOut: ['pass', 'inconclusive'] }]
+    : [];
   // An excerpt has too little to weigh chance, so its percentiles count as they stand. Its obstacle rules out a pass.
   const isExcerpt = job.samples === undefined || syncs.maxMs === undefined;
   const [times, thresholds] = [writesWaited ? writes : syncs, thresholdsFor(budget.p99Ms, budget.source)];

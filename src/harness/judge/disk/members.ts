@@ -70,7 +70,9 @@ export function judgeMemberDisk(disk: MemberDisk, limits: DiskLimits, doubts: re
   const { member, windows, longCalls, waits } = disk;
   // Some five minutes of a night are near a limit by chance. Beside the whole time, only those count that a probe could fail.
   const counted = windows.filter(
-    (one) => one.fromS === undefined || judgeDisk([one], limits).some((check) => check.verdict === 'fail' || check.doubt === 'bucket'),
+    (one) =>
+      one.fromS === undefined ||
+      judgeDisk([one], limits).some((check) => check.verdict === 'fail' || check.doubt === 'bucket'),
   );
   const timings = counted.map(({ fromS = -Infinity, toS = Infinity }, i): Window => {
     const checks = ['wal-fsync', 'backend-commit', 'write-wait'] as const;

@@ -24,7 +24,12 @@ export interface Counted {
  * A slower sample never improves the verdict. `confidence` is that of an interval with two ends. `weight`: what one sample counts
  * towards it, if neighbouring ones are not independent.
  */
-export function judgeCount([surely, possibly]: Bounds, count: number, confidence = USUAL_CONFIDENCE, weight = 1): Counted {
+export function judgeCount(
+  [surely, possibly]: Bounds,
+  count: number,
+  confidence = USUAL_CONFIDENCE,
+  weight = 1,
+): Counted {
   const slow = { surely, possibly };
   if (count === 0) return { ...slow, verdict: 'inconclusive', isSure: false, isInBucket: false, passConfidence: 0 };
   const independent = Math.floor(count * weight);

@@ -51,7 +51,11 @@ export function limitsOf(
 
 export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   const { document, observations, windows, hasOwnBudget, isLikeFio } = measured;
-  const [warnings, unsafe, longestMs] = [probeWarnings(observations), knownUnsafe(observations), longestProbedMs(document)];
+  const [warnings, unsafe, longestMs] = [
+    probeWarnings(observations),
+    knownUnsafe(observations),
+    longestProbedMs(document),
+  ];
   const doubts = doubtsFor(warnings.map(({ id }) => id)).map((doubt) => withLostTime(doubt, measured));
   const whole = {
     ...volumeFigures(document),

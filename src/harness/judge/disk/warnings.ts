@@ -76,12 +76,17 @@ const WARNINGS = {
   'fast-cache': { role, applies: (seen) => seen.medianUs < LIMITS.cachedSync.value && hasWriteBackCache(seen) },
   rotational: {
     role: 'remark',
-    applies: ({ facts, medianUs }) => medianUs < LIMITS.rotationalSync.value && facts.disks.some((one) => one.rotational),
+    applies: ({ facts, medianUs }) =>
+      medianUs < LIMITS.rotationalSync.value && facts.disks.some((one) => one.rotational),
   },
   'no-flush': { doubt: NOT_DURABLE, applies: lacksFlushes },
   'virtual-disk': { role: 'remark', applies: ({ facts }) => facts.class.storage === 'virtual' },
   'too-few-samples': { role, applies: ({ bounded }) => !bounded },
-  'coarse-clock': { role, doubt: NOT_FAST, applies: (seen) => seen.clockStepUs > LIMITS.clockStep.value * seen.medianUs },
+  'coarse-clock': {
+    role,
+    doubt: NOT_FAST,
+    applies: (seen) => seen.clockStepUs > LIMITS.clockStep.value * seen.medianUs,
+  },
   truncated: { role, applies: ({ truncated, platform }) => truncated && platform === 'linux' },
   'not-linux': { role, applies: ({ platform }) => platform !== 'linux' },
   'busy-device': {

@@ -14,7 +14,12 @@ export interface RunCauses {
   readonly context: Case & { readonly miss: MissedLimit };
 }
 
-const DOUBTED_PLACES: Readonly<Record<string, Place>> = { cpu: 'cpu', 'cpu-stall': 'cpu', generator: 'generator', shared: 'wal' };
+const DOUBTED_PLACES: Readonly<Record<string, Place>> = {
+  cpu: 'cpu',
+  'cpu-stall': 'cpu',
+  generator: 'generator',
+  shared: 'wal',
+};
 
 /** Undefined if the load met its limits, or if it is only unknown whether it did. */
 export function explainMiss(run: MeasuredRun, reasons: readonly Judged[]): RunCauses | undefined {
@@ -34,7 +39,9 @@ export function explainMiss(run: MeasuredRun, reasons: readonly Judged[]): RunCa
     isStoppedAtQuota,
     doubted: DOUBTED_PLACES[missed[0]?.doubt ?? ''],
     diskChecks: checksByMember(run),
-    waits: runWaits(run).filter(({ member, toS }) => !isSlow || slowSeconds.has(`${member} ${toS}`)),
+    waits: runWaits(run).filter(
+      ({ member, toS }) => !isSlow || slowSeconds.size === 0 || slowSeconds.has(`${member} ${toS}`),
+    ),
     whole: () => caseOf(runTimeline(run, run.samples ?? []), limits),
   };
   const context = { ...caseOf(runTimeline(run, spent.samples), limits), miss };

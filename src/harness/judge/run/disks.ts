@@ -101,7 +101,9 @@ export function longestSyncMs(run: MeasuredRun): number {
   const ofDisk = storedDisks(run, false).flatMap(({ longCalls, waits }) =>
     longCalls.flatMap(({ fromS, toS, ms: [, mostMs] }) => {
       const cpuMs = waitedMs(waits, fromS - mostMs / 1000, toS);
-      return cpuMs < DEFAULT_THRESHOLDS.dominantShare.value * mostMs ? Math.min(mostMs, run.server.walFsyncMs.max!) : [];
+      return cpuMs < DEFAULT_THRESHOLDS.dominantShare.value * mostMs
+        ? Math.min(mostMs, run.server.walFsyncMs.max!)
+        : [];
     }),
   );
   return Math.max(0, ...ofDisk);

@@ -15,7 +15,13 @@ export type Excuse =
   | Ruling<'only-generator-slow' | 'generator-at-limit', { doubt: 'generator' }>;
 
 export function meets(figure: number, { comparison, value }: Threshold): boolean {
-  return { '<': figure < value, '<=': figure <= value, '>': figure > value, '>=': figure >= value, '=': figure === value }[comparison];
+  return {
+    '<': figure < value,
+    '<=': figure <= value,
+    '>': figure > value,
+    '>=': figure >= value,
+    '=': figure === value,
+  }[comparison];
 }
 
 export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: number): Excuse | undefined {
@@ -41,7 +47,8 @@ export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: 
     return generator.saturated ? { id: 'generator-at-limit', doubt: 'generator' } : undefined;
   }
   // A response time starts at the scheduled time. A service time starts when the request is sent.
-  const lateMs = (metric.includes('responseMs') ? (generator.scheduleLagMs?.p99 ?? 0) : 0) + (generator.eventLoopDelayP99Ms ?? 0);
+  const lateMs =
+    (metric.includes('responseMs') ? (generator.scheduleLagMs?.p99 ?? 0) : 0) + (generator.eventLoopDelayP99Ms ?? 0);
   const cpuMs = (ofCpu && timeSpent(run, LATENCY_METRIC.test(metric) ? [metric] : []).ms.cpu) ?? 0;
   if (!meets(measured - lateMs - cpuMs, threshold)) return undefined;
   return cpuMs > lateMs ? ofCpu : { id: 'late-generator', doubt: 'generator', measured: lateMs };
@@ -51,7 +58,9 @@ export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: 
 export function excuseForElections(run: MeasuredRun): Excuse | undefined {
   const shortage = testMachineShortage(run);
   const longestMs = Math.max(0, ...waitsByMember(runWaits(run)).map(longestWaitMs));
-  return shortage && longestMs >= stallLimitMs(run.target.settings) ? { id: 'short-of-cpu', doubt: 'cpu', shortage } : undefined;
+  return shortage && longestMs >= stallLimitMs(run.target.settings)
+    ? { id: 'short-of-cpu', doubt: 'cpu', shortage }
+    : undefined;
 }
 
 /**

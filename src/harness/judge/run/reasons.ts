@@ -83,7 +83,9 @@ function elections(run: MeasuredRun): RunRuling[] {
   // A profile with a limit of its own has planned for them.
   if (measured === 0 || run.profile.thresholds?.some((one) => one.metric === metric)) return [];
   const excuse = excuseForElections(run);
-  return [{ id: 'elections', metric, verdict: excuse ? 'inconclusive' : 'fail', measured, doubt: excuse?.doubt, excuse }];
+  return [
+    { id: 'elections', metric, verdict: excuse ? 'inconclusive' : 'fail', measured, doubt: excuse?.doubt, excuse },
+  ];
 }
 
 function unseenMembers({ server, audit }: MeasuredRun): RunRuling[] {

@@ -40,11 +40,18 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
   const laterSyncs = run.target.members === 1 ? 1 : 3;
   const wal = syncMs && Math.max(syncMs, longest('walFsync')!) + laterSyncs * syncMs;
   // A request that waits for the network or a slow disk needs no CPU meanwhile.
-  const activeMs = Math.max(0, slowMs - Math.max(network ?? 0, memberChecks(run)[0]?.verdict === 'fail' ? (wal ?? 0) : 0));
+  const activeMs = Math.max(
+    0,
+    slowMs - Math.max(network ?? 0, memberChecks(run)[0]?.verdict === 'fail' ? (wal ?? 0) : 0),
+  );
   const limitMs = Math.min(slowMs / 2, profile.thresholds?.find((one) => one.metric === metric)?.value ?? Infinity);
-  const quick = measured.filter((second) => (second.responseMs[figure] ?? Infinity) < limitMs && !seconds.includes(second));
+  const quick = measured.filter(
+    (second) => (second.responseMs[figure] ?? Infinity) < limitMs && !seconds.includes(second),
+  );
   const cpuMs = highest(waitsByMember(runWaits(run)).map((waits) => cpuWaitMs(waits, seconds, quick, slowMs)));
-  const listsMs = Object.entries(operations).flatMap(([name, { serviceMs }]) => (name.startsWith('list') ? serviceMs.p50 : []));
+  const listsMs = Object.entries(operations).flatMap(([name, { serviceMs }]) =>
+    name.startsWith('list') ? serviceMs.p50 : [],
+  );
   const ms = {
     generator: highest([lagMs, generator.eventLoopDelayP99Ms]),
     network,
@@ -65,15 +72,24 @@ const SCATTERED = ['steal-time', 'other-programs', 'crowded'] as const;
  * How long one member can have kept a slow request waiting for a CPU: in its second, and while the queue before it built up. Scattered
  * waits that the `quick` seconds have too explain no more than a quick request took.
  */
-function cpuWaitMs(waits: readonly Wait[], slow: readonly SeriesPoint[], quick: readonly SeriesPoint[], slowMs: number): number {
+function cpuWaitMs(
+  waits: readonly Wait[],
+  slow: readonly SeriesPoint[],
+  quick: readonly SeriesPoint[],
+  slowMs: number,
+): number {
   if (slow.length === 0) return longestWaitMs(waits);
-  const perS = (second: SeriesPoint): number => waitedMs(waits, second.t, endOf(second), SCATTERED) / (second.spanS ?? 1);
+  const perS = (second: SeriesPoint): number =>
+    waitedMs(waits, second.t, endOf(second), SCATTERED) / (second.spanS ?? 1);
   const usualPerS = median(quick.map(perS));
   const quickMs = Math.min(usualPerS, median(quick.map(({ responseMs }) => responseMs.p99 ?? 0)));
   const each = slow.map((second) => {
     const [sentS, toS] = [second.t - slowMs / 1000, endOf(second)];
     const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? -Infinity;
-    const fromS = Math.min(sentS, Math.max(caughtUpS, waits[0]!.fromS, quick.findLast(({ t }) => t < second.t)?.t ?? 0));
+    const fromS = Math.min(
+      sentS,
+      Math.max(caughtUpS, waits[0]!.fromS, quick.findLast(({ t }) => t < second.t)?.t ?? 0),
+    );
     const usualMs = Math.min(usualPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED));
     // A point of a long run spans many seconds, whose waits did not all hit one request.
     return (waitedMs(waits, fromS, toS) - usualMs) / (fromS < sentS ? 1 : (second.spanS ?? 1));

@@ -75,7 +75,11 @@ function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run
 }
 
 /** Undefined for a member that runs elsewhere. */
-function kernelFigures(metrics: RunSample['metrics'], seconds: number, { target }: MeasuredRun): MemberSample['process'] {
+function kernelFigures(
+  metrics: RunSample['metrics'],
+  seconds: number,
+  { target }: MeasuredRun,
+): MemberSample['process'] {
   const { cpuDeniedPercent, cpuPercent = 0, cpuWaitMeanMs = 0, cpuWaitsPerS, usedCpus = cpuPercent / 100 } = metrics;
   if (cpuDeniedPercent === undefined) return undefined;
   const perS = (name: string): number | undefined => metrics[name] && metrics[name] * seconds;
@@ -85,7 +89,10 @@ function kernelFigures(metrics: RunSample['metrics'], seconds: number, { target 
     // A bundled member works in one thread.
     isSaturated: target.kind === 'bundled' && cpuPercent >= DEFAULT_THRESHOLDS.cpuBusy.value,
     ranS: usedCpus * seconds,
-    waitedS: cpuWaitsPerS === undefined ? percent('Denied') - percent('Stopped') : (perS('cpuWaitsPerS')! * cpuWaitMeanMs) / 1000,
+    waitedS:
+      cpuWaitsPerS === undefined
+        ? percent('Denied') - percent('Stopped')
+        : (perS('cpuWaitsPerS')! * cpuWaitMeanMs) / 1000,
     throttledS: percent('Throttled'),
     stolenS: percent('Stolen'),
     stoppedS: percent('Stopped') - percent('Stolen'),

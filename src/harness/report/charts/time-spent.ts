@@ -18,7 +18,10 @@ const ROW_HEIGHT = 36;
 
 /** One bar for each place, side by side: they were not measured on the same request. */
 export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
-  const { slowMs, isSlow, ms } = timeSpent(run, reasons.filter(isMiss).map(({ metric }) => metric));
+  const { slowMs, isSlow, ms } = timeSpent(
+    run,
+    reasons.filter(isMiss).map(({ metric }) => metric),
+  );
   if (!isSlow) return undefined;
   const places = Object.entries(PLACES).map(([place, name]) => ({ name, ms: ms[place as keyof typeof ms] }));
   const longestMs = Math.max(...places.map((one) => one.ms ?? 0));

@@ -71,7 +71,11 @@ const BADGES: Readonly<Record<Finding['severity'] | Recommendation['answer'], { 
 };
 
 export function findingCard({ severity, title, text, because, settle, source }: Finding): Card {
-  const more = flat([list(because), settle !== text && paragraph(settle && `Next step: ${settle}`), note(`Source: ${source}`)]);
+  const more = flat([
+    list(because),
+    settle !== text && paragraph(settle && `Next step: ${settle}`),
+    note(`Source: ${source}`),
+  ]);
   return { ...BADGES[severity], title: `${title}.`, text, more };
 }
 

@@ -40,7 +40,8 @@ export function probeSentence(probe: Probe, verdict: Verdict = probe.verdict): s
   // A looser budget says nothing about etcd's own limit.
   const isOwnBudget = budget !== undefined && !budget.name.startsWith('etcd');
   const goal = plan ? 'the plan' : isOwnBudget ? `a budget of ${formatMs(budget.p99Ms)}` : 'etcd';
-  if (verdict === 'pass' && isFioTest(probe)) return `${path} passes fio’s test${goal === 'etcd' ? '' : ` for ${goal}`}${holds}`;
+  if (verdict === 'pass' && isFioTest(probe))
+    return `${path} passes fio’s test${goal === 'etcd' ? '' : ` for ${goal}`}${holds}`;
   if (verdict === 'pass') return `${path} ${goal === 'etcd' ? 'is good for' : 'meets'} ${goal}${holds}`;
   if (verdict === 'fail') return `${path} ${checkNames(id).fault} for ${goal}${holds}`;
   return `${path} is inconclusive${holds}: ${because}`;

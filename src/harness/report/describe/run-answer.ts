@@ -73,10 +73,15 @@ function missedText(run: Run, { cause, because }: RunCause): string {
 
 /** A row for each limit, and a note for what a row cannot say. */
 export function limitRows(reasons: readonly Reason[]): { checks: CheckRow[]; notes: Item[] } {
-  const marked = reasons.map((reason) => ({ ...reason, mark: reason.isWarning ? ('warning' as const) : reason.verdict }));
+  const marked = reasons.map((reason) => ({
+    ...reason,
+    mark: reason.isWarning ? ('warning' as const) : reason.verdict,
+  }));
   return {
     checks: marked.flatMap(({ mark, row }) => (row ? { mark, ...row } : [])),
-    notes: marked.flatMap(({ mark, note: text }, i) => (text && marked.findIndex(({ note }) => note === text) === i ? { mark, text } : [])),
+    notes: marked.flatMap(({ mark, note: text }, i) =>
+      text && marked.findIndex(({ note }) => note === text) === i ? { mark, text } : [],
+    ),
   };
 }
 

@@ -45,8 +45,14 @@ const DOUBTS: Readonly<Record<string, readonly [because: string, next?: string]>
   unfinished: ['the probe had not ended', 'Probe again.'],
   'cpu-wait': ['the CPU was busy', 'Stop other work on this machine, then probe again.'],
   'steal-time': ['the host took CPU time from this machine', DEDICATED_CPUS],
-  'live-etcd-stalled': ['the disk has stalled under the running etcd', 'To see whether it still stalls, run etcdmark diagnose.'],
-  'live-etcd-differs': ['the running etcd has found the disk too slow', 'To see whether it still does, run etcdmark diagnose.'],
+  'live-etcd-stalled': [
+    'the disk has stalled under the running etcd',
+    'To see whether it still stalls, run etcdmark diagnose.',
+  ],
+  'live-etcd-differs': [
+    'the running etcd has found the disk too slow',
+    'To see whether it still does, run etcdmark diagnose.',
+  ],
   'fio-failed': ['fio ended with an error'],
   'fio-in-memory': [
     'no disk syncs so fast',
@@ -59,7 +65,10 @@ const DOUBTS: Readonly<Record<string, readonly [because: string, next?: string]>
     'a write and its sync together can be over the limit',
     'Run fio without --direct and --sync, or etcdmark probe on that disk.',
   ],
-  'fio-near-limit': ['the p99 is too close to the limit', 'fio keeps too few percentiles to decide. Run etcdmark probe on that disk.'],
+  'fio-near-limit': [
+    'the p99 is too close to the limit',
+    'fio keeps too few percentiles to decide. Run etcdmark probe on that disk.',
+  ],
   probe: ['its probe was inconclusive'],
 };
 
@@ -97,12 +106,25 @@ export function remedyText(code: string, { durationFlag = '--duration', hasLinks
 }
 
 /** `because` and `detail` are clauses. */
-export function shortageWords({ id, member, share, otherCpus }: Shortage): Record<'because' | 'detail' | 'next', string> {
+export function shortageWords({
+  id,
+  member,
+  share,
+  otherCpus,
+}: Shortage): Record<'because' | 'detail' | 'next', string> {
   const lost = `${formatShare(share)} of the time`;
   const [because, detail, next] = {
-    'cpu-limit': [`${member} gets too little CPU time`, `the limit of its cgroup kept ${member} from running ${lost}`, `Remove the CPU limit of ${member}, or raise it.`],
+    'cpu-limit': [
+      `${member} gets too little CPU time`,
+      `the limit of its cgroup kept ${member} from running ${lost}`,
+      `Remove the CPU limit of ${member}, or raise it.`,
+    ],
     stopped: [`${member} was stopped`, `a signal kept ${member} stopped ${lost}`, `Find out what stops ${member}.`],
-    'steal-time': ['the host took CPU time from this machine', `member ${member} got no CPU ${lost}, mostly because of the host (steal time)`, DEDICATED_CPUS],
+    'steal-time': [
+      'the host took CPU time from this machine',
+      `member ${member} got no CPU ${lost}, mostly because of the host (steal time)`,
+      DEDICATED_CPUS,
+    ],
     'other-programs': [
       'other programs kept the CPUs busy',
       `other programs used ${formatNumber(otherCpus)} CPUs, and ${member} waited for one ${lost}`,
@@ -145,7 +167,9 @@ function isShareOfTime({ id, measured, slowShare }: DiskCheck): boolean {
 export function checkRow(check: DiskCheck): NonNullable<Reason['row']> {
   const { id, member, fromS, toS = 0, measured, needed = 0, unit, slowShare, bound, isTarget } = check;
   const format = (value: number): string => formatCheck(value, unit);
-  const where = (member ? ` of ${member}` : '') + (fromS === undefined ? '' : ` from ${formatSeconds(fromS)} to ${formatSeconds(toS)}`);
+  const where =
+    (member ? ` of ${member}` : '') +
+    (fromS === undefined ? '' : ` from ${formatSeconds(fromS)} to ${formatSeconds(toS)}`);
   if (isShareOfTime(check)) {
     const value = `${bound ? `${bound} ` : ''}${formatShare(slowShare!)} of the time`;
     return { name: `Write wait over ${format(needed)}${where}`, value, limit: 'must be at most 1%' };
@@ -178,11 +202,15 @@ function because({ doubt, outside, slowShare, bound, measured }: DiskCheck): str
   return doubt && doubtText(doubt);
 }
 
-function next({ remedy, outside, unsafe, isWarning, id, hasNoReserve }: DiskCheck, command: Command): string | undefined {
+function next(
+  { remedy, outside, unsafe, isWarning, id, hasNoReserve }: DiskCheck,
+  command: Command,
+): string | undefined {
   if (unsafe) return unsafeWords(unsafe).next;
   if (outside?.shortage) return shortageWords(outside.shortage).next;
   const text = remedy && remedyText(remedy, command);
-  if (text && isWarning && id === 'backend-commit' && remedy !== 'faster-commits') return `For faster commits, ${clauseOf(text)}`;
+  if (text && isWarning && id === 'backend-commit' && remedy !== 'faster-commits')
+    return `For faster commits, ${clauseOf(text)}`;
   return hasNoReserve ? `${NO_RESERVE} ${text}` : text;
 }
 
@@ -190,5 +218,16 @@ function next({ remedy, outside, unsafe, isWarning, id, hasNoReserve }: DiskChec
 export function wordedCheck(check: DiskCheck, command: Command = {}): Check {
   const { id, verdict, source, measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy } = check;
   const figures = definedOf({ measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy });
-  return { id, verdict, text: checkText(check), source, ...figures, ...definedOf({ row: isShareOfTime(check) ? checkRow(check) : undefined, because: because(check), next: next(check, command) }) };
+  return {
+    id,
+    verdict,
+    text: checkText(check),
+    source,
+    ...figures,
+    ...definedOf({
+      row: isShareOfTime(check) ? checkRow(check) : undefined,
+      because: because(check),
+      next: next(check, command),
+    }),
+  };
 }

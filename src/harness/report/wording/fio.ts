@@ -10,7 +10,12 @@ import { untestedText } from './probe.ts';
 
 type Budget = NonNullable<Probe['budget']>;
 
-export function fioResults(jobs: readonly FioJob[], file: string, budget: Budget, confidence = USUAL_CONFIDENCE): Probe[] {
+export function fioResults(
+  jobs: readonly FioJob[],
+  file: string,
+  budget: Budget,
+  confidence = USUAL_CONFIDENCE,
+): Probe[] {
   return jobs.flatMap((job, i): Probe[] => {
     const { syncs, version } = job;
     if (syncs === undefined) return [];
@@ -40,7 +45,8 @@ export function fioResults(jobs: readonly FioJob[], file: string, budget: Budget
       confidence,
       budgetMs: budget.p99Ms,
       budget,
-      ...(p50Ms !== undefined && p999Ms !== undefined && { fio: { version, samples, p50Ms, p99Ms: p99Of(syncs), p999Ms } }),
+      ...(p50Ms !== undefined &&
+        p999Ms !== undefined && { fio: { version, samples, p50Ms, p99Ms: p99Of(syncs), p999Ms } }),
       volume: { device: null, model: null, filesystem: null, mountOptions: null, rotational: null, class: null },
       warnings: [...warnings(job, judged), { code: 'from-fio', text: originText(job, jobs) }],
     };

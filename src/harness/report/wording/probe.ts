@@ -60,14 +60,16 @@ const CAUSES: Wording<DiskCause, string> = {
 };
 
 const median = ({ medianUs }: Observations): string => formatMs(medianUs / 1000);
-const waited = ({ cpuWaitShare }: Observations): string => `The probe waited for a CPU ${formatShare(cpuWaitShare)} of the time`;
+const waited = ({ cpuWaitShare }: Observations): string =>
+  `The probe waited for a CPU ${formatShare(cpuWaitShare)} of the time`;
 
 const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations) => string | string[]>> = {
   memory: ({ facts }) => `${facts.class.name} keeps its data in memory and loses it at a restart.`,
   overlay: () => 'The path is on the overlay filesystem of a container.',
   'network-filesystem': ({ facts }) =>
     `On ${facts.mount!.filesystem}, the server decides whether a sync makes data durable. etcd advises against network filesystems.`,
-  loop: ({ facts }) => `This is a loop device on ${facts.class.note ?? 'a file'}, so the latency includes two filesystems.`,
+  loop: ({ facts }) =>
+    `This is a loop device on ${facts.class.note ?? 'a file'}, so the latency includes two filesystems.`,
   'no-barrier': () => [],
   'parity-raid': () => 'This RAID level reads and writes parity for every small sync.',
   implausible: (seen) => `The median sync takes ${median(seen)}. No device is that fast, so syncs do not reach it.`,
@@ -93,7 +95,8 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations) => stri
     `This was stored while the probe went on. It has only the syncs of this step: ${unfinishedStep}.`,
   'cpu-wait': (seen) => `${waited(seen)}, so the disk is faster than measured.`,
   'some-cpu-wait': (seen) => `${waited(seen)}, too little to explain the slow syncs.`,
-  'steal-time': ({ stolenShare }) => `The host took ${formatShare(stolenShare)} of this machine’s CPU time (steal time).`,
+  'steal-time': ({ stolenShare }) =>
+    `The host took ${formatShare(stolenShare)} of this machine’s CPU time (steal time).`,
   'cgroup-limit': ({ facts }) =>
     facts.limits.map(({ cgroup, writesPerS, writeBytesPerS }) => {
       const caps = [writesPerS && `${writesPerS} writes/s`, writeBytesPerS && `${formatBytes(writeBytesPerS)}/s`];
@@ -117,9 +120,12 @@ export function wordedWarnings({ id: code }: ProbeWarning, seen: Observations): 
   const unsafe = knownUnsafe(seen);
   const words = unsafe?.id === code ? unsafeWords(unsafe) : undefined;
   const next = words?.next ?? AFTER_WARNING[code];
-  return [words ? `${words.text}.` : WARNINGS[code](seen)]
-    .flat()
-    .map((text) => ({ code, ...(words && { isUnsafe: true }), text, ...(next && { text: `${text} ${next}`, title: text, next }) }));
+  return [words ? `${words.text}.` : WARNINGS[code](seen)].flat().map((text) => ({
+    code,
+    ...(words && { isUnsafe: true }),
+    text,
+    ...(next && { text: `${text} ${next}`, title: text, next }),
+  }));
 }
 
 /** The probe that stands for several jobs of fio. */

@@ -3,19 +3,8 @@ import type { ValueName, HistogramName } from '../../cluster/metrics/names.ts';
 import { longestMs } from '../../judge/disk/bounds.ts';
 import { diskTimes } from '../../judge/disk/members.ts';
 import { isStall } from '../../judge/index.ts';
-import {
-  type Latency,
-  type RunSample,
-  type RunEvent,
-  type ServerStats,
-  slowestOf,
-} from '../../results/run/index.ts';
-import {
-  addBuckets,
-  latencyOfBuckets,
-  longestMs as longestOverMs,
-  quantileMs,
-} from '../../results/run/buckets.ts';
+import { type Latency, type RunSample, type RunEvent, type ServerStats, slowestOf } from '../../results/run/index.ts';
+import { addBuckets, latencyOfBuckets, longestMs as longestOverMs, quantileMs } from '../../results/run/buckets.ts';
 import { changeBetween, type Change, type Reading } from '../../cluster/metrics/readings.ts';
 import { shareOfTime, sum, sumIfKnown } from '../../results/stats/index.ts';
 
@@ -45,12 +34,7 @@ const RATES: Readonly<Partial<Record<ValueName, string>>> = {
 };
 
 /** `processors`: how many CPUs the member can use. Its CPU time is reported as a share of them. */
-export function sampleBetween(
-  before: Reading,
-  after: Reading,
-  t: number,
-  processors: number | undefined,
-): RunSample {
+export function sampleBetween(before: Reading, after: Reading, t: number, processors: number | undefined): RunSample {
   const metrics: Record<string, number> = { ...after.answers };
   const change = changeBetween(before, after);
   const { seconds, values } = change;
@@ -122,7 +106,10 @@ export function eventsBetween(before: Reading, after: Reading, t: number): RunEv
     add('compaction', `compacted to revision ${compacted}`);
   }
   if (before.values.defragging !== 1 && after.values.defragging === 1) add('defrag', 'started to defragment');
-  for (const [times, call] of [[walFsync, undefined], [backendCommit, 'commit']] as const) {
+  for (const [times, call] of [
+    [walFsync, undefined],
+    [backendCommit, 'commit'],
+  ] as const) {
     const [, durationMs] = longestMs(times && latencyOfBuckets(times)) ?? [0, 0];
     const text = `a ${call ?? 'sync'} took up to ${Math.round(durationMs)} ms`;
     if (isStall(durationMs)) events.push({ t, kind: 'slow-fsync', member, text, durationMs, ...(call && { call }) });
@@ -142,7 +129,12 @@ export function serverStats(readings: Iterable<readonly Reading[]>, operations: 
   // A slow disk makes fewer syncs, so it would disappear in the sum of all members.
   const disks = members.map((list, i) => {
     const secondOf = (at: number): number => (list[at]!.atMs - list[0]!.atMs) / 1_000;
-    const slices = steps[i]!.map(({ walFsync, backendCommit }, at) => ({ fromS: secondOf(at), toS: secondOf(at + 1), syncs: walFsync, commits: backendCommit }));
+    const slices = steps[i]!.map(({ walFsync, backendCommit }, at) => ({
+      fromS: secondOf(at),
+      toS: secondOf(at + 1),
+      syncs: walFsync,
+      commits: backendCommit,
+    }));
     const { windows, ...whole } = diskTimes(slices, [{ isStrict: false }, { isStrict: true }]);
     return { name: list[0]!.member, ...whole, ...(windows.length > 0 && { windows }) };
   });

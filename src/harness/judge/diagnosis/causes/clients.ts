@@ -42,7 +42,8 @@ export function floodingClient(context: Case): ClientCause | undefined {
   const slow = countOver(times, limits.slowRange.value);
   const reads = { count, seconds, slow, longestMs: times.count === 0 ? undefined : longestMs(times) };
   const found = { member, measured, needed, reads };
-  if (!isLikeApiserver(measured * seconds, answered.at(-1)?.inUseBytes ?? 0, context)) return { ...found, id: 'flooding-client', cause: 'clients' };
+  if (!isLikeApiserver(measured * seconds, answered.at(-1)?.inUseBytes ?? 0, context))
+    return { ...found, id: 'flooding-client', cause: 'clients' };
   return miss && { ...found, id: 'apiserver-lists', cause: 'etcd' };
 }
 

@@ -26,10 +26,13 @@ export function shortOfCpu(context: Case): CpuCause | undefined {
 
 function shortOf(context: Case, isWanted: (id: Shortage['id']) => boolean): CpuCause | undefined {
   const { miss, members, limits } = context;
-  const isHeavy = ({ share }: Shortage, member: Observed): boolean => 100 * share > limits.cpuDenied.value && suffers(member, context);
+  const isHeavy = ({ share }: Shortage, member: Observed): boolean =>
+    100 * share > limits.cpuDenied.value && suffers(member, context);
   const [shortage] = members
     .flatMap((member) => {
-      const found = cpuShortage(miss ? miss.waits.filter((wait) => wait.member === member.info.name) : cpuWaits(member.answered));
+      const found = cpuShortage(
+        miss ? miss.waits.filter((wait) => wait.member === member.info.name) : cpuWaits(member.answered),
+      );
       return found && isWanted(found.id) && (miss || isHeavy(found, member)) ? found : [];
     })
     .sort((a, b) => b.share - a.share);

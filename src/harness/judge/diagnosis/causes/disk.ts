@@ -1,7 +1,16 @@
 /** A disk that is too slow, by itself or because others use it. */
 import { sum } from '../../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../../thresholds.ts';
-import { changesAfter, earlierChanges, quantile, QUICKEST_SHARE, type Case, type Found, type FoundInCluster, type Observed } from '../case.ts';
+import {
+  changesAfter,
+  earlierChanges,
+  quantile,
+  QUICKEST_SHARE,
+  type Case,
+  type Found,
+  type FoundInCluster,
+  type Observed,
+} from '../case.ts';
 import { PAUSE_MS } from './absence.ts';
 import { longestMs, quantileMs, quantileOverMs } from '../../../results/run/buckets.ts';
 import { loggedSyncs, memberDisks, wasDisturbed, type MemberDisk } from '../member-disk.ts';
@@ -48,7 +57,9 @@ export function slowDisk(context: Case): DiskCause | undefined {
 
 /** From afar, a member that is stopped now and then looks like a disk that is slow now and then. Only a run asks it often enough. */
 function mayBeHeldUp({ member: { info, syncs }, check }: MemberDisk, { miss }: Case): boolean {
-  const answers = (miss?.run.samples ?? []).flatMap(({ member, metrics }) => (member === info.name && metrics['answerMs']) || []);
+  const answers = (miss?.run.samples ?? []).flatMap(
+    ({ member, metrics }) => (member === info.name && metrics['answerMs']) || [],
+  );
   const lateMs = quantile(answers, 0.9) - quantile(answers, QUICKEST_SHARE);
   const isUsuallyQuick = (quantileMs(syncs, 0.5) ?? Infinity) < DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
   return info.local === undefined && isUsuallyQuick && lateMs >= (check?.measured ?? Infinity) / 2;

@@ -35,7 +35,10 @@ export function addedLinks({ miss }: Case): LoadCause | undefined {
 /** Even the quickest request, and a call that a member answers alone, take long. */
 export function distantGenerator({ miss }: Case): LoadCause | undefined {
   if (miss === undefined || miss.samples.length === 0 || miss.run.generator.each !== undefined) return undefined;
-  const measured = Math.min(miss.run.total.serviceMs.min ?? 0, ...miss.samples.map(({ metrics }) => metrics['pingMs'] ?? 0));
+  const measured = Math.min(
+    miss.run.total.serviceMs.min ?? 0,
+    ...miss.samples.map(({ metrics }) => metrics['pingMs'] ?? 0),
+  );
   return miss.explains(measured) ? { id: 'distant-generator', cause: 'network', measured } : undefined;
 }
 

@@ -35,7 +35,8 @@ const FINDINGS: Wording<DiskFinding, string> = {
   },
   'long-call': ({ check: { measured = 0, needed = 0 } }) =>
     `A WAL sync or a commit took over ${formatMs(measured)}, and ${formatMs(needed)} can cost the leader`,
-  'write-wait': ({ check }) => `Writes wait over ${formatMs(check.needed!)} for it ${checkRow(check).value} (the limit is 1%)`,
+  'write-wait': ({ check }) =>
+    `Writes wait over ${formatMs(check.needed!)} for it ${checkRow(check).value} (the limit is 1%)`,
   'logged-syncs': ({ count, measured }) =>
     `${countOf(count, 'WAL sync')} took over a second${measured === undefined ? '' : `, the longest ${formatMs(measured)}`}`,
 };
@@ -74,14 +75,21 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
   },
   'disk-or-cpu': ({ disk: { member, check } }) => ({
     because: `either the disk of ${member.info.name} is slow, or it gets too little CPU time`,
-    evidence: [`${checkText(check!)}.`, 'Most of its syncs are quick, and its metrics, which need no disk, were late too.'],
-    steps: [`Look at the CPU limit of ${member.info.name}. Or run this on its machine, where etcdmark sees waits for a CPU`],
+    evidence: [
+      `${checkText(check!)}.`,
+      'Most of its syncs are quick, and its metrics, which need no disk, were late too.',
+    ],
+    steps: [
+      `Look at the CPU limit of ${member.info.name}. Or run this on its machine, where etcdmark sees waits for a CPU`,
+    ],
   }),
   'long-syncs': ({ member, measured }, { timeline }) => {
     const info = timeline.members.find(({ name }) => name === member);
     return {
       because: `writes waited too long for the disk${info ? ` of ${member}` : ''}`,
-      detail: info ? `A WAL sync took over ${formatMs(measured)}` : `In the slow seconds, the WAL syncs of one write took up to ${formatMs(measured)}`,
+      detail: info
+        ? `A WAL sync took over ${formatMs(measured)}`
+        : `In the slow seconds, the WAL syncs of one write took up to ${formatMs(measured)}`,
       evidence: ['That fails no check of the disk.'],
       steps: info ? probeSteps(info) : ['For this limit, use a faster disk that nothing else uses'],
     };
@@ -97,7 +105,10 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
         : changedText(context),
       detail: diskText(disk, context),
       omitsChanges: true,
-      evidence: [shortage && `Its syncs include waits for a CPU: ${shortageWords(shortage).detail}.`, ...syncTexts(context, info.name)],
+      evidence: [
+        shortage && `Its syncs include waits for a CPU: ${shortageWords(shortage).detail}.`,
+        ...syncTexts(context, info.name),
+      ],
       steps: [`Metrics cannot decide this. Time each sync on ${info.name}: ${probeText(info)}`],
     };
   },

@@ -10,13 +10,23 @@ export const CLOSER = 'Move the members closer together, or accept slower answer
 export const PROFILE_ETCD =
   'Start etcd with --enable-pprof, and profile it under this load: go tool pprof http://HOST:2379/debug/pprof/profile';
 
-const PLACES: Partial<Record<Place, string>> = { wal: 'disk', network: 'network', cpu: 'waits for a CPU', generator: 'load generator' };
+const PLACES: Partial<Record<Place, string>> = {
+  wal: 'disk',
+  network: 'network',
+  cpu: 'waits for a CPU',
+  generator: 'load generator',
+};
 
 export const LOAD: Wording<LoadCause, Parts, Case> = {
   'late-generator': ({ measured }, { miss }) => ({
     because: 'the load generator did not keep up',
-    evidence: [measured === undefined ? 'It did not send all requests on time.' : `Requests waited ${formatMs(measured)} in it.`],
-    steps: ['Give the load generator more CPU time: stop other work on its machine', nextStep('strongerGenerator', miss!.run)],
+    evidence: [
+      measured === undefined ? 'It did not send all requests on time.' : `Requests waited ${formatMs(measured)} in it.`,
+    ],
+    steps: [
+      'Give the load generator more CPU time: stop other work on its machine',
+      nextStep('strongerGenerator', miss!.run),
+    ],
   }),
   'planned-fault': ({ fault }) => ({
     because: `${fault.member} was out of service, as the profile had planned`,
@@ -43,7 +53,8 @@ export const LOAD: Wording<LoadCause, Parts, Case> = {
       ],
       steps: [
         isBundled ? nextStep('realEtcd', miss!.run) : PROFILE_ETCD,
-        !isBundled && 'A pause uses no CPU, so it shows only in a trace: go tool trace, with the file from /debug/pprof/trace?seconds=30',
+        !isBundled &&
+          'A pause uses no CPU, so it shows only in a trace: go tool trace, with the file from /debug/pprof/trace?seconds=30',
         'If the load is simply too much, etcdmark run with --find-knee finds the highest rate that the target can take',
       ],
     };

@@ -43,7 +43,8 @@ export const CPU: Wording<CpuCause, Parts, Case> = {
 
 function shortOfCpu({ member, shortage }: { member: string; shortage: Shortage }, context: Case): Parts {
   const [{ because, detail, next }, target] = [shortageWords(shortage), context.miss?.run.target];
-  const isCrowded = shortage.id === 'crowded' && target !== undefined && target.kind !== 'endpoints' && target.members > 1;
+  const isCrowded =
+    shortage.id === 'crowded' && target !== undefined && target.kind !== 'endpoints' && target.members > 1;
   return {
     because,
     detail: capitalized(detail),

@@ -22,7 +22,10 @@ export function wordedCause({ causes, context }: RunCauses): RunCause {
     return { cause: found.cause, code: found.id, ...definedOf({ member }), ...words };
   });
   const [first = unexplained(context.miss), ...others] = all;
-  const also = others.flatMap(({ cause, because }) => (cause === 'unknown' ? [] : `Also, ${because}. That can be a consequence.`));
+  const isNew = ({ cause }: RunCause, i: number): boolean => all.findIndex((one) => one.cause === cause) === i + 1;
+  const also = others
+    .filter((one, i) => one.cause !== 'unknown' && isNew(one, i))
+    .map(({ because }) => `Also, ${because}. That can be a consequence.`);
   // A command at the end gets no full stop, so that it can be pasted.
   const steps = first.steps.map((step) => (/\.$|: (etcdmark |--|go )/.test(step) ? step : `${step}.`));
   return { ...first, evidence: [...first.evidence, ...also], steps };
@@ -36,7 +39,8 @@ function forRun(found: CauseRuling, { run }: MissedLimit): Partial<Words> {
     return { steps: [`Start the members with a larger quota: --etcd-flag=${flag}`] };
   }
   if (found.id === 'slow-network') return { steps: [CLOSER] };
-  if (found.id === 'flooding-client') return { steps: ['Let clients read less: lists in small pages or from a cache, and fewer watches'] };
+  if (found.id === 'flooding-client')
+    return { steps: ['Let clients read less: lists in small pages or from a cache, and fewer watches'] };
   if (found.id !== 'slow-disk') return {};
   const { check } = found.disk;
   const [sharing, { neighbour, diskModel }] = [sharingMembers(run), target];
@@ -46,22 +50,31 @@ function forRun(found: CauseRuling, { run }: MissedLimit): Partial<Words> {
   const remedies = [
     neighbour && 'Give etcd a disk of its own. To see whether that is enough, run this again without --neighbour',
     diskModel && 'Choose a faster disk: etcdmark disks',
-    check!.id === 'wal-fsync' ? `Move the data of ${names} to a faster disk that nothing else uses` : remedyText(CHECKS[check!.id].remedy!),
+    check!.id === 'wal-fsync'
+      ? `Move the data of ${names} to a faster disk that nothing else uses`
+      : remedyText(CHECKS[check!.id].remedy!),
   ];
   return {
     because: `the disk ${slow.length > 1 && !sharing ? `${what} on ${names}` : `of ${names} ${what}`}`,
     evidence: present([`${checkText(check!)}.`, sharing !== undefined && `${sharedDiskText(sharing)}.`]),
-    steps: present([sharing !== undefined && check!.id !== 'stall' && run.disk?.verdict !== 'fail' && alone, present(remedies)[0]]),
+    steps: present([
+      sharing !== undefined && check!.id !== 'stall' && run.disk?.verdict !== 'fail' && alone,
+      present(remedies)[0],
+    ]),
   };
 }
 
 function unexplained({ run: { server, target }, isSlow, ms }: MissedLimit): RunCause {
   const steps = present([
-    server.walFsyncMs.count === 0 && target.kind === 'endpoints' && 'Add --metrics-endpoints with the addresses at which the members serve /metrics',
+    server.walFsyncMs.count === 0 &&
+      target.kind === 'endpoints' &&
+      'Add --metrics-endpoints with the addresses at which the members serve /metrics',
     isSlow
       ? 'If the load is simply too much, etcdmark run with --find-knee finds the highest rate that the target can take'
       : 'Look at the logs of the members at that time',
   ]).slice(0, 1);
-  const evidence = present([isSlow && ms.cpu === undefined && 'Waits for a CPU are seen only for members of this machine.']);
+  const evidence = present([
+    isSlow && ms.cpu === undefined && 'Waits for a CPU are seen only for members of this machine.',
+  ]);
   return { cause: 'unknown', because: 'nothing that was measured explains it', evidence, steps };
 }

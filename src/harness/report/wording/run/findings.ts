@@ -13,7 +13,8 @@ import { worded, type Wording } from '../wording.ts';
 import { nextStep } from './next-steps.ts';
 
 /** `text` says what it means, if the title and the next step do not. */
-type Words = Pick<Finding, 'title'> & Partial<Pick<Finding, 'because' | 'source'> & Record<'text' | 'next', string | undefined>>;
+type Words = Pick<Finding, 'title'> &
+  Partial<Pick<Finding, 'because' | 'source'> & Record<'text' | 'next', string | undefined>>;
 
 export interface Explained {
   readonly run: MeasuredRun;
@@ -24,17 +25,31 @@ export interface Explained {
   readonly syncs: Evidence | undefined;
 }
 
-const { walFsyncHealthyP99, backendCommitP99, dominantShare, slowGeneratorMs, quotaFullShare, fragmentedShare } = DEFAULT_THRESHOLDS;
+const { walFsyncHealthyP99, backendCommitP99, dominantShare, slowGeneratorMs, quotaFullShare, fragmentedShare } =
+  DEFAULT_THRESHOLDS;
 
-function ofCheck(found: Check | DiskCheck, { run, syncs }: Explained): Required<Pick<Words, 'because' | 'source' | 'next'>> {
-  const { id, verdict, text, measured: value, next } = 'text' in found ? found : wordedCheck(found, { hasLinks: !!run.target.links });
+function ofCheck(
+  found: Check | DiskCheck,
+  { run, syncs }: Explained,
+): Required<Pick<Words, 'because' | 'source' | 'next'>> {
+  const {
+    id,
+    verdict,
+    text,
+    measured: value,
+    next,
+  } = 'text' in found ? found : wordedCheck(found, { hasLinks: !!run.target.links });
   const own = { text, ...(!('text' in found) && definedOf({ metric: DISK_METRICS[id], value, unit: value && 'ms' })) };
   const isOfWal = id === 'wal-fsync' || (verdict === 'pass' && id !== 'backend-commit');
   return { because: [isOfWal && syncs ? syncs : (own as Evidence)], source: walFsyncHealthyP99.source, next };
 }
 
 function counted(title: string, metric: string): (found: { measured: number }) => Words {
-  return ({ measured: value }) => ({ title, text: `${title}: ${formatCount(value)}.`, because: [{ text: title, metric, value }] });
+  return ({ measured: value }) => ({
+    title,
+    text: `${title}: ${formatCount(value)}.`,
+    because: [{ text: title, metric, value }],
+  });
 }
 
 export function causeText({ cause, because }: RunCause): string {
@@ -68,7 +83,10 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
     title: 'text' in check ? 'The disk probe is inconclusive' : 'The disk may be too slow',
     ...ofCheck(check, context),
   }),
-  'disk-fault': ({ check }, context) => ({ title: `The disk ${checkNames(check.id).fault}`, ...ofCheck(check, context) }),
+  'disk-fault': ({ check }, context) => ({
+    title: `The disk ${checkNames(check.id).fault}`,
+    ...ofCheck(check, context),
+  }),
   'slow-backend-commit': ({ check }, context) => ({
     title: 'Backend commits are slow',
     ...ofCheck(check, context),
@@ -101,7 +119,12 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
     because,
     source: dominantShare.source,
   }),
-  bottleneck: (_, { cause, because }) => ({ title: causeText(cause!), next: cause!.steps[0], because, source: dominantShare.source }),
+  bottleneck: (_, { cause, because }) => ({
+    title: causeText(cause!),
+    next: cause!.steps[0],
+    because,
+    source: dominantShare.source,
+  }),
   'slow-generator': ({ host, lateness }) => ({
     title: `The load generator on ${host} was slower than the others`,
     next: 'Its requests make the latencies of this run worse. Check the CPU of that host and its network to the target, or leave it out.',
@@ -126,14 +149,26 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
     title: 'The database has almost reached its quota',
     next: 'etcd refuses all writes when its database reaches the quota. Compact, then defragment one member at a time, the leader last. Then find out what fills the database.',
     because: [
-      { text: `${formatBytes(value)} of ${formatBytes(needed)}, ${formatShare(value / needed)}`, metric: 'server.dbSizeBytes', value, unit: 'bytes' },
+      {
+        text: `${formatBytes(value)} of ${formatBytes(needed)}, ${formatShare(value / needed)}`,
+        metric: 'server.dbSizeBytes',
+        value,
+        unit: 'bytes',
+      },
     ],
     source: quotaFullShare.source,
   }),
   fragmented: ({ measured: value, needed }) => ({
     title: 'Most of the database file is unused',
     text: 'Unused pages count towards the quota until the member is defragmented.',
-    because: [{ text: `${formatBytes(value)} in use of ${formatBytes(needed)}`, metric: 'server.dbInUseBytes', value, unit: 'bytes' }],
+    because: [
+      {
+        text: `${formatBytes(value)} in use of ${formatBytes(needed)}`,
+        metric: 'server.dbInUseBytes',
+        value,
+        unit: 'bytes',
+      },
+    ],
     source: fragmentedShare.source,
   }),
   'even-members': ({ measured: members }) => ({
@@ -142,7 +177,9 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
       members > 2
         ? `Remove one member, or add one to tolerate ${members / 2} failures.`
         : 'If one of them fails, etcd refuses all writes. Add a third member.',
-    because: [{ text: `${members} members need ${members / 2 + 1} for a majority`, metric: 'target.members', value: members }],
+    because: [
+      { text: `${members} members need ${members / 2 + 1} for a majority`, metric: 'target.members', value: members },
+    ],
     source: 'etcd documentation, FAQ',
   }),
   'bundled-target': (_, { run }) => ({
@@ -173,12 +210,17 @@ export function wordedFinding(found: FindingRuling, context: Explained): Finding
 
 /** One finding for each code. A finding that not all runs have names those that do, unless it is about the disk, which all share. */
 export function commonFindings(runs: readonly Run[]): Finding[] {
-  const all = runs.flatMap(({ findings }) => findings).sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+  const all = runs
+    .flatMap(({ findings }) => findings)
+    .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
   return all
     .filter(({ code }, i) => all.findIndex((one) => one.code === code) === i)
     .map((worst) => {
       const having = runs.filter(({ findings }) => findings.some(({ code }) => code === worst.code));
-      const isOfAll = having.length === runs.length || (worst.code.startsWith('disk-') && having[0]!.disk !== undefined);
-      return isOfAll ? worst : { ...worst, title: `${worst.title} (${having.map(({ profile }) => profile.name).join(', ')})` };
+      const isOfAll =
+        having.length === runs.length || (worst.code.startsWith('disk-') && having[0]!.disk !== undefined);
+      return isOfAll
+        ? worst
+        : { ...worst, title: `${worst.title} (${having.map(({ profile }) => profile.name).join(', ')})` };
     });
 }

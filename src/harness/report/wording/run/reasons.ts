@@ -3,8 +3,21 @@ import { definedOf } from '../../../../common/base/defined.ts';
 import { checksOf } from '../../../judge/disk/stored.ts';
 import type { Excuse } from '../../../judge/run/excuses.ts';
 import type { RunRuling } from '../../../judge/run/reasons.ts';
-import { besideLimit, countOf, formatCount, formatMs, formatQuantity, formatShare } from '../../../results/run/index.ts';
-import { fullVolumeText, type MeasuredRun, type Probe, type Reason, type Threshold } from '../../../results/run/index.ts';
+import {
+  besideLimit,
+  countOf,
+  formatCount,
+  formatMs,
+  formatQuantity,
+  formatShare,
+} from '../../../results/run/index.ts';
+import {
+  fullVolumeText,
+  type MeasuredRun,
+  type Probe,
+  type Reason,
+  type Threshold,
+} from '../../../results/run/index.ts';
 import { capitalized, wrongAnswers } from '../../../results/run/index.ts';
 import { checkNames, checkRow, MORE_CPUS, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
 import { shortageWords, unsafeWords, wordedCheck } from '../disk-checks.ts';
@@ -36,12 +49,24 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   'member-disk': ({ check }, { target }) => {
     const { id, source: _source, text, ...figures } = wordedCheck(check, { hasLinks: target.links !== undefined });
     const [row, doubt] = [checkRow(check), figures.because && ` is inconclusive, because ${figures.because}.`];
-    return { ...figures, name: checkNames(id).name, row, text: `${text}.${doubt ? ` That${doubt}` : ''}`, ...(doubt && { note: row.name + doubt }) };
+    return {
+      ...figures,
+      name: checkNames(id).name,
+      row,
+      text: `${text}.${doubt ? ` That${doubt}` : ''}`,
+      ...(doubt && { note: row.name + doubt }),
+    };
   },
-  limit: ({ threshold, measured, excuse }, run) => ({ row: limitRow(threshold, measured), ...excuseWords(excuse, run) }),
+  limit: ({ threshold, measured, excuse }, run) => ({
+    row: limitRow(threshold, measured),
+    ...excuseWords(excuse, run),
+  }),
   elections: ({ measured, excuse }, run) => {
     const { note, next } = excuseWords(excuse, run);
-    return { note: `The cluster had ${countOf(measured, 'unplanned leader election')}.${note ? ` ${note}` : ''}`, next };
+    return {
+      note: `The cluster had ${countOf(measured, 'unplanned leader election')}.${note ? ` ${note}` : ''}`,
+      next,
+    };
   },
   'metrics-end': ({ members }) => ({ note: `The metrics of ${members.join(', ')} end before the run does.` }),
   'no-metrics': ({ members }, { target }) => ({
@@ -68,11 +93,13 @@ function probeWords(probe: Probe): Words {
 }
 
 const EXCUSES: Wording<Excuse, string, MeasuredRun> = {
-  'short-of-cpu': ({ shortage }) => `${capitalized(shortageWords(shortage).because)}: ${shortageWords(shortage).detail}.`,
+  'short-of-cpu': ({ shortage }) =>
+    `${capitalized(shortageWords(shortage).because)}: ${shortageWords(shortage).detail}.`,
   'shared-disk': (_, { target }) => `${sharedDiskText(target.members)}.`,
   'late-generator': ({ measured }) =>
     `The load generator was up to ${formatMs(measured)} late (p99), so the target may have met the limit.`,
-  'only-generator-slow': () => 'The members answered other reads quickly meanwhile, so the target may have met its limits.',
+  'only-generator-slow': () =>
+    'The members answered other reads quickly meanwhile, so the target may have met its limits.',
   'generator-at-limit': (_, { generator: { because = [] } }) =>
     `The load generator was at its limit${because.length === 0 ? '' : ` (${because.map(({ text }) => text).join('; ')})`}, so the target may manage this rate.`,
 };
@@ -86,9 +113,13 @@ function excuseWords(excuse: Excuse | undefined, run: MeasuredRun): Words {
 
 const COMPARISONS = { '<': 'below', '<=': 'at most', '>': 'above', '>=': 'at least', '=': 'exactly' };
 
-function limitRow({ metric, comparison, value, unit }: Threshold, measured: number | undefined): NonNullable<Reason['row']> {
+function limitRow(
+  { metric, comparison, value, unit }: Threshold,
+  measured: number | undefined,
+): NonNullable<Reason['row']> {
   const inUnit = unit ?? (/Ms\.[a-zA-Z0-9]+$/.test(metric) ? 'ms' : undefined);
-  const format = (figure: number): string => (metric.endsWith('Share') ? formatShare(figure) : formatQuantity(figure, inUnit));
+  const format = (figure: number): string =>
+    metric.endsWith('Share') ? formatShare(figure) : formatQuantity(figure, inUnit);
   return {
     name: metricName(metric),
     value: measured === undefined ? 'not measured' : besideLimit(measured, value, format),
@@ -118,7 +149,9 @@ const FIGURE_NAMES: Readonly<Record<string, string>> = {
 function timeNames(kind: string): Record<string, string> {
   const names = { p50: 'p50', p90: 'p90', p99: 'p99', p999: 'p99.9' };
   return {
-    ...Object.fromEntries(Object.entries(names).map(([key, name]) => [`${kind}Ms.${key}`, `${capitalized(kind)} time ${name}`])),
+    ...Object.fromEntries(
+      Object.entries(names).map(([key, name]) => [`${kind}Ms.${key}`, `${capitalized(kind)} time ${name}`]),
+    ),
     [`${kind}Ms.max`]: `Longest ${kind} time`,
     [`${kind}Ms.stdDev`]: `Standard deviation of the ${kind} time`,
   };

@@ -7,7 +7,17 @@ import { explainMiss } from '../../../judge/run/cause.ts';
 import { isMiss, judgeRun } from '../../../judge/run/reasons.ts';
 import { RAISED_ONLY } from '../../../judge/settings.ts';
 import { formatMs, fullVolumeText } from '../../../results/run/index.ts';
-import type { Bottleneck, Decision, Evidence, Facts, MeasuredRun, Phase, Recommendation, Run, RunCause } from '../../../results/run/index.ts';
+import type {
+  Bottleneck,
+  Decision,
+  Evidence,
+  Facts,
+  MeasuredRun,
+  Phase,
+  Recommendation,
+  Run,
+  RunCause,
+} from '../../../results/run/index.ts';
 import { runRecommendations, wordedEvidence } from '../settings.ts';
 import { wordedCause } from './cause.ts';
 import { wordedFinding } from './findings.ts';
@@ -48,7 +58,10 @@ function withBottleneck(phase: Phase, run: Run): Phase {
 
 function grounds({ responseMs: { p99: value } }: Run['total'], cause: RunCause | undefined): Evidence[] {
   const texts = cause?.evidence ?? ['The load missed no limit'];
-  const p99 = value === null ? [] : [{ text: `Response p99 ${formatMs(value)}`, metric: 'total.responseMs.p99', value, unit: 'ms' }];
+  const p99 =
+    value === null
+      ? []
+      : [{ text: `Response p99 ${formatMs(value)}`, metric: 'total.responseMs.p99', value, unit: 'ms' }];
   return [...texts.map((text) => ({ text })), ...p99];
 }
 
