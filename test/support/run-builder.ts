@@ -1,4 +1,5 @@
 /** Makes synthetic Runs and Probes for tests. The same seed gives the same figures. */
+import { upgradedProbe } from '../../src/harness/store/upgrade-probe.ts';
 import { seededRandom } from '../../src/common/base/random.ts';
 import type { Random } from '../../src/common/base/random.ts';
 import { emptyLatency } from '../../src/harness/results/run/index.ts';
@@ -141,7 +142,7 @@ export function buildProbe(shape: ProbeShape = {}): Probe {
   const random = seededRandom((shape.seed ?? 42) + 1000);
   const walFsyncMs = drawLatency(random, shape.samples ?? 20_000, shape.medianMs ?? 0.8, shape.sigma ?? 0.35);
   const p99 = walFsyncMs.p99 ?? 0;
-  return {
+  return upgradedProbe({
     schemaVersion: 1,
     kind: 'probe',
     path: '/var/lib/etcd',
@@ -170,7 +171,7 @@ export function buildProbe(shape: ProbeShape = {}): Probe {
     },
     warnings: [],
     ...shape.changes,
-  };
+  });
 }
 
 /** `count` samples of a lognormal distribution. */

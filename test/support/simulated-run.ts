@@ -2,7 +2,7 @@
 import { seededRandom } from '../../src/common/base/random.ts';
 import type { Target } from '../../src/harness/cluster/index.ts';
 import type { Reading } from '../../src/harness/cluster/metrics/readings.ts';
-import { judgeRun } from '../../src/harness/judge/index.ts';
+import { runResult } from '../../src/harness/report/wording/run/result.ts';
 import { loadProfile } from '../../src/harness/profiles/load.ts';
 import type { Run } from '../../src/harness/results/run/index.ts';
 import { MemberLog } from '../../src/harness/runner/metrics/member-log.ts';
@@ -90,7 +90,7 @@ export function simulatedRun({
     stopReason: undefined,
     ceilingPerS: undefined,
   });
-  return judgeRun({ schemaVersion, kind, id, startedAt, command, environment, ...parts, ...(disk && { disk }) });
+  return runResult({ schemaVersion, kind, id, startedAt, command, environment, ...parts, ...(disk && { disk }) });
 }
 
 function readingAt(member: SimulatedMember & { name: string }, t: number, startedAtS: number): Reading {

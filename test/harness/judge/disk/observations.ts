@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import type { RecordedTree } from '../../../../src/harness/host/tree.ts';
 import { volumeFacts } from '../../../../src/harness/host/volume.ts';
 import { type Observations } from '../../../../src/harness/judge/disk/warnings.ts';
-import { judgeProbe, type MeasuredProbe } from '../../../../src/harness/judge/index.ts';
+import type { MeasuredProbe } from '../../../../src/harness/judge/index.ts';
+import { probeResult } from '../../../../src/harness/report/wording/probe.ts';
 import type { Probe } from '../../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../../support/run-builder.ts';
 import { recordedTree } from '../../../support/recorded-tree.ts';
@@ -24,7 +25,6 @@ export function observed(name: string, changes: Partial<Observations> = {}): Obs
     clockStepUs: 0.05,
     cpuWaitShare: 0,
     stolenShare: 0,
-    excessShare: 0,
     truncated: false,
     platform: 'linux',
     during: counters,
@@ -35,11 +35,11 @@ export function observed(name: string, changes: Partial<Observations> = {}): Obs
   };
 }
 
-const FAST = buildProbe({ samples: 1000 });
+const { upgradedChecks: _checks, ...FAST } = buildProbe({ samples: 1000 });
 
 /** A minute on a fast disk, unless `changes` say otherwise. */
 export function judged(changes: Partial<Probe> = {}, rest: Partial<MeasuredProbe> = {}): Probe {
   const document = { ...FAST, ...changes, budgetMs: changes.budgetMs ?? 10 };
   const duration = { givenS: 60, flag: '--duration' };
-  return judgeProbe({ document, observations: observed('sata-ssd'), windows: [document], duration, ...rest });
+  return probeResult({ document, observations: observed('sata-ssd'), windows: [document], duration, ...rest });
 }
