@@ -39,8 +39,8 @@ export function cpuWaits(samples: readonly MemberSample[]): Wait[] {
       [otherProgramsS > ranS ? 'other-programs' : 'crowded']: toMs * queuedS,
       saturated: isSaturated ? 1000 * Math.max(0, seconds - lostS) : 0,
     };
-    const isBehind =
-      isSaturated === true || 100 * (lostS + Math.min(ranS, lostS > 0 ? seconds : 0)) >= cpuBusy.value * seconds;
+    const busyS = lostS + (queuedS + throttledS > 0 ? ranS : 0);
+    const isBehind = isSaturated === true || 100 * busyS >= cpuBusy.value * seconds;
     return { member, fromS: t - seconds, toS: t, ms, otherProgramsS, isBehind };
   });
 }

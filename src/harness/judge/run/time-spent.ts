@@ -1,7 +1,6 @@
 /** Where the slow requests of a run can have waited. Excuses, causes and the chart all use these figures. */
 import { endOf } from '../../results/merged-series.ts';
 import { figureAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
-import { sum } from '../../results/stats/index.ts';
 import { longestWaitMs, type Wait, waitedMs, waitsByMember } from '../cpu-waits.ts';
 import { median, quantile, QUICKEST_SHARE, type TimeSpent } from '../diagnosis/case.ts';
 import { memberChecks } from './disks.ts';
@@ -56,7 +55,11 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
     generator: highest([lagMs, generator.eventLoopDelayP99Ms]),
     network,
     wal,
-    apply: longest('apply', 'backendCommit'),
+    // A member applies one entry at a time, so a request also waits for those before it.
+    apply: highest([
+      longest('apply', 'backendCommit'),
+      usual(({ applyBusyPercent: busy }) => busy && (slowMs * busy) / 100),
+    ]),
     read: highest([longest('range'), ...listsMs]),
     cpu: cpuMs && Math.min(activeMs, cpuMs),
   };
@@ -68,9 +71,12 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
 /** These come in many short pieces, so that one request meets only some of them. */
 const SCATTERED = ['steal-time', 'other-programs', 'crowded'] as const;
 
+/** A load changes, and so does the other work of a machine. Assumed: this many seconds around a slow one are like it. */
+const NEIGHBOURS = 4;
+
 /**
  * How long one member can have kept a slow request waiting for a CPU: in its second, and while the queue before it built up. Scattered
- * waits that the `quick` seconds have too explain no more than a quick request took.
+ * waits that the `quick` seconds around it have too explain no more than a request took in those, unless the member never caught up.
  */
 function cpuWaitMs(
   waits: readonly Wait[],
@@ -79,22 +85,19 @@ function cpuWaitMs(
   slowMs: number,
 ): number {
   if (slow.length === 0) return longestWaitMs(waits);
-  const perS = (second: SeriesPoint): number =>
-    waitedMs(waits, second.t, endOf(second), SCATTERED) / (second.spanS ?? 1);
-  const usualPerS = median(quick.map(perS));
-  const quickMs = Math.min(usualPerS, median(quick.map(({ responseMs }) => responseMs.p99 ?? 0)));
   const each = slow.map((second) => {
+    const next = quick.findLastIndex(({ t }) => t < second.t) + 1;
+    const around = quick.slice(Math.max(0, next - NEIGHBOURS / 2), next + NEIGHBOURS / 2);
+    const usualPerS = median(around.map((one) => waitedMs(waits, one.t, endOf(one), SCATTERED) / (one.spanS ?? 1)));
     const [sentS, toS] = [second.t - slowMs / 1000, endOf(second)];
-    const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? -Infinity;
-    const fromS = Math.min(
-      sentS,
-      Math.max(caughtUpS, waits[0]!.fromS, quick.findLast(({ t }) => t < second.t)?.t ?? 0),
-    );
-    const usualMs = Math.min(usualPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED));
+    const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? 0;
+    const fromS = Math.min(sentS, Math.max(caughtUpS, quick[next - 1]?.t ?? 0));
+    const usualMs = caughtUpS < sentS ? 0 : Math.min(usualPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED));
     // A point of a long run spans many seconds, whose waits did not all hit one request.
-    return (waitedMs(waits, fromS, toS) - usualMs) / (fromS < sentS ? 1 : (second.spanS ?? 1));
+    const ownMs = (waitedMs(waits, fromS, toS) - usualMs) / (fromS < sentS ? 1 : (second.spanS ?? 1));
+    return ownMs + Math.min(usualMs, median(around.map(({ responseMs }) => responseMs.p99 ?? 0)));
   });
-  return quickMs + sum(each) / each.length;
+  return median(each);
 }
 
 function highest(values: readonly (number | null | undefined)[]): number | undefined {

@@ -1,0 +1,44 @@
+/** Disks with one small fault, so that their verdicts lie on both sides of each limit. */
+import fc from 'fast-check';
+
+export const DURATION_S = 60;
+
+/** Every so many calls, `row` of them take `ms`. */
+export interface Fault {
+  readonly figure: 'syncs' | 'commits';
+  readonly every: number;
+  readonly row: number;
+  readonly ms: number;
+}
+
+const faultOf = (figure: Fault['figure'], every: [number, number], ms: [number, number], mostInRow = 2) =>
+  fc.record<Fault>({
+    figure: fc.constant(figure),
+    every: fc.integer({ min: every[0], max: every[1] }),
+    row: fc.integer({ min: 1, max: mostInRow }),
+    ms: fc.integer({ min: ms[0], max: ms[1] }),
+  });
+
+export const fault = fc.oneof(
+  // The WAL's p99, and the p99 of commits.
+  faultOf('syncs', [30, 250], [7, 40]),
+  faultOf('commits', [15, 200], [60, 300]),
+  // The write wait, by single stalls and by many short ones in a row.
+  faultOf('syncs', [210, 1500], [120, 600]),
+  faultOf('syncs', [1400, 2800], [70, 140], 13),
+  // The longest stall.
+  faultOf('syncs', [2000, 2500], [500, 1500], 1),
+  faultOf('commits', [400, 550], [500, 1500], 1),
+);
+
+export function timesWith(faults: readonly Fault[], figure: Fault['figure']): () => number {
+  let call = 0;
+  return () => {
+    call += 1;
+    const now = faults.filter((one) => one.figure === figure && call >= one.every && call % one.every < one.row);
+    return Math.max(figure === 'syncs' ? 1.5 : 3, ...now.map(({ ms }) => ms));
+  };
+}
+
+/** The same cases each time. */
+export const CASES = { numRuns: 24, seed: 57 };

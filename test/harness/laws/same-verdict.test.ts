@@ -1,0 +1,33 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { VERDICTS } from '../../../src/harness/results/run/index.ts';
+import { traceOf, verdictsOn } from './commands.ts';
+import { CASES, fault } from './disks.ts';
+
+it('gives the same syncs and commits the same verdict in each command, or one that is inconclusive', async () => {
+  const seen = new Set<string>();
+  const property = fc.asyncProperty(fault, async (one) => {
+    const trace = await traceOf([one]);
+    const { probe, fio, ...others } = verdictsOn(trace);
+    // A probe speaks of more time than it watched, so it also doubts a figure that is just within its limit.
+    const isWithin = trace.probe.checks!.every(
+      ({ verdict, measured = 0, needed = 0 }) => verdict === 'pass' || measured < needed,
+    );
+    const allowed = probe === 'inconclusive' && isWithin ? 'pass' : probe;
+    // fio makes no commits, and its pass says so.
+    for (const [command, verdict] of Object.entries({ ...others, ...(one.figure === 'syncs' && { fio }) })) {
+      expect([allowed, 'inconclusive'], command).toContain(verdict);
+      seen.add(`${command} ${verdict}`);
+    }
+  });
+  await fc.assert(property, { ...CASES, numRuns: 60 });
+  expect(seen.size).toBe(5 * VERDICTS.length);
+});
+
+it('gives the same verdict with any number of CPUs', async () => {
+  const property = fc.asyncProperty(fault, fc.integer({ min: 0, max: 90 }), async (one, percent) => {
+    const [trace, waitShare] = [await traceOf([one]), percent / 100];
+    expect(verdictsOn(trace, { waitShare, cpuCount: 64 })).toEqual(verdictsOn(trace, { waitShare, cpuCount: 2 }));
+  });
+  await fc.assert(property, { ...CASES, numRuns: 10 });
+});
