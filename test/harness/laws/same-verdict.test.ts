@@ -16,7 +16,9 @@ it('gives the same syncs and commits the same verdict in each command, or one th
     const allowed = probe === 'inconclusive' && isWithin ? 'pass' : probe;
     // fio makes no commits, and its pass says so.
     for (const [command, verdict] of Object.entries({ ...others, ...(one.figure === 'syncs' && { fio }) })) {
-      expect([allowed, 'inconclusive'], command).toContain(verdict);
+      // fio keeps no count between p95 and p99, so the judge estimates one. A p99 over the limit can be sure a little earlier.
+      const estimated = command === 'fio' && !isWithin ? ['fail'] : [];
+      expect([allowed, 'inconclusive', ...estimated], command).toContain(verdict);
       seen.add(`${command} ${verdict}`);
     }
   });

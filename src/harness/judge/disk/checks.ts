@@ -20,7 +20,7 @@ export interface DiskLimits {
 }
 
 type Subject = Window & VolumeFigures;
-type Limits = DiskLimits & { readonly thresholds: Thresholds };
+export type Limits = DiskLimits & { readonly thresholds: Thresholds };
 
 interface DiskRule {
   readonly unit?: Check['unit'];

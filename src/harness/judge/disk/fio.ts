@@ -3,10 +3,10 @@ import { type Latency, type Probe, worstFirst } from '../../results/run/index.ts
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { heldUpMs, totalMs } from './bounds.ts';
-import { judgeDisk, thresholdsFor } from './checks.ts';
+import { judgeDisk, type Limits, thresholdsFor } from './checks.ts';
 import { highestP99Ms, latencyOfTimes, leastMedianMs, leastSamples, p99Bounds, percentileMs } from './fio-times.ts';
 import { FINEST_SAMPLES, type FioTimes, withPercentileAt } from './fio-times.ts';
-import { sureVerdict } from './percentile.ts';
+import { SLOW_SHARE, sureVerdict } from './percentile.ts';
 import type { DiskCheck, Doubt } from './shapes.ts';
 import type { Window } from './windows.ts';
 
@@ -66,11 +66,11 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   const [times, thresholds] = [writesWaited ? writes : syncs, thresholdsFor(budget.p99Ms, budget.source)];
   const windows: Window[] = [
     { walFsyncMs: countable(times, isExcerpt ? FINEST_SAMPLES : samples, budget.p99Ms), doubts },
-    ...(isExcerpt ? [] : [writeWait(times, samples, job, thresholds.writeWait.value)]),
     ...(longestMs === 0 ? [] : [{ longestMs: [longestMs, longestMs] as const }]),
   ];
   const limits = { thresholds, confidence: isExcerpt ? 0 : confidence, isForecast: true };
   const checks = windows.flatMap((window) => judgeDisk([window], limits));
+  if (!isExcerpt) checks.push(...judgeWriteWait(times, samples, job, limits));
   const [low, high] = p99Bounds(shown, samples, confidence);
   const p99IntervalMs: JudgedFio['p99IntervalMs'] = high === Infinity ? null : [low, high];
   // More of fio's samples would tell no more about commits, so the probe decides what they leave open.
@@ -78,12 +78,17 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   return { checks: worstFirst(advised), obstacle, shown, writesWaited, samples, longestMs, p99IntervalMs };
 }
 
-function writeWait(times: FioTimes, samples: number, { durationMs = 0 }: FioJob, limitMs: number): Window {
-  const syncs = latencyOfTimes(withPercentileAt(times, Infinity), samples);
+/** In a job of a few seconds, one stall is more than 1 % of the time. It tests the write wait only if enough time would fail too. */
+function judgeWriteWait(times: FioTimes, samples: number, { durationMs = 0 }: FioJob, limits: Limits): DiskCheck[] {
+  const [syncs, limitMs] = [
+    latencyOfTimes(withPercentileAt(times, Infinity), samples),
+    limits.thresholds.writeWait.value,
+  ];
   // fio syncs without a pause.
-  const spanMs = Math.max(durationMs, totalMs(syncs)[0]);
+  const [spanMs, enoughMs] = [Math.max(durationMs, totalMs(syncs)[0]), limitMs / SLOW_SHARE];
   const [atLeastMs, atMostMs] = heldUpMs(syncs, limitMs, spanMs);
-  return { heldUp: { atLeastMs, atMostMs, spanS: spanMs / 1000 } };
+  const checks = judgeDisk([{ heldUp: { atLeastMs, atMostMs, spanS: Math.max(spanMs, enoughMs) / 1000 } }], limits);
+  return checks.filter(({ verdict }) => spanMs >= enoughMs || verdict === 'fail');
 }
 
 /** Without a p99, the minimum stands for it. */
