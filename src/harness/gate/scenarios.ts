@@ -1,7 +1,7 @@
 /** Which loads a gate sends, and what it leaves out. */
 import { UsageError } from '../../common/base/errors.ts';
 import type { Backup } from '../backup/for-load.ts';
-import type { MetricResult } from '../results/gate.ts';
+import { COVERAGE_NOTE, type MetricResult } from '../results/gate.ts';
 import { isMemory, type MetricName } from '../judge/gate/metrics.ts';
 import { formatBytes } from '../results/run/index.ts';
 import { compacts, hasLargePreload, loadProfile } from '../runner/index.ts';
@@ -153,7 +153,7 @@ export function coverageNotes(
   const filled = databaseBytes === 0 ? 'was not filled' : `was filled with ${size} of objects and history`;
   const database = backup === undefined ? filled : `was a copy of the backup of ${size}`;
   return [
-    `Covered: ${covered.join('; ')}. The database ${database}.`,
+    `${COVERAGE_NOTE}${covered.join('; ')}. The database ${database}.`,
     ...(missing.length === 0 ? [] : [`Not covered: ${missing.join('; ')}.`]),
   ];
 }

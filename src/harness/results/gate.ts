@@ -150,3 +150,6 @@ export type Series = z.infer<typeof SeriesSchema>;
 /** `warnings`: what was skipped. */
 export const HistorySchema = documentOf('history', { series: listOf(SeriesSchema, 1), warnings: texts });
 export type History = z.infer<typeof HistorySchema>;
+
+/** Gate files keep their notes as text. The one about what was covered starts so. */
+export const COVERAGE_NOTE = 'Covered: ';

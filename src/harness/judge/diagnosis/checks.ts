@@ -1,8 +1,7 @@
 /** The checks that people otherwise do by hand, each with its verdict and source. */
-import { applyRules } from '../rule.ts';
 import type { Ruling } from '../ruling.ts';
 import type { Case } from './case.ts';
-import type { CheckRule, Outcome, Subject } from './checks/check.ts';
+import type { CheckRule, Outcome } from './checks/check.ts';
 import { compaction, fragmentation, growth, objects, quota } from './checks/database.ts';
 import { clocks, diskSpeed, hugePages, schedulers, swap } from './checks/machines.ts';
 import { electionTimeout, followerLag, leaderChanges, memberCount, versions } from './checks/members.ts';
@@ -36,6 +35,9 @@ export type CheckRuling = RulingOf<(typeof RULES)[number]> & { readonly source: 
 
 export function checkCluster(context: Case, facts: ClusterFacts): CheckRuling[] {
   const last = context.members.flatMap(({ answered }) => answered.slice(-1));
-  // `applyRules` gives each outcome the id of its rule, which its type does not tell.
-  return applyRules<Subject, Outcome>(RULES, { ...context, facts, last }, context.limits) as CheckRuling[];
+  return RULES.flatMap((rule: CheckRule<string>) => {
+    const limit = rule.limit && context.limits[rule.limit];
+    const found = rule.check({ ...context, facts, last }, limit?.value ?? NaN);
+    return found ? ({ id: rule.id, source: rule.source ?? limit!.source, ...found } as CheckRuling) : [];
+  });
 }

@@ -2,7 +2,7 @@
 import { excessOf } from '../../judge/gate/decide.ts';
 import { metricOf } from '../../judge/gate/metrics.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
-import type { GateDocument, MetricResult } from '../../results/gate.ts';
+import { COVERAGE_NOTE, type GateDocument, type MetricResult } from '../../results/gate.ts';
 import { countOf, formatMs, formatSeconds, formatShare, holdsForText } from '../../results/run/index.ts';
 import { answer, chart, detail, folded, inShort, line, itemOf, list, MARKS, section, table } from '../blocks.ts';
 import type { AnswerBlock, Blocks, Cell, CheckRow, Item, Mark } from '../blocks.ts';
@@ -118,7 +118,7 @@ function gateSummary(gate: ResultOf<'gate'>): Pick<AnswerBlock, 'verdict' | 'tex
 }
 
 function isCoverage(note: string): boolean {
-  return note.startsWith('Covered: ');
+  return note.startsWith(COVERAGE_NOTE);
 }
 
 /** Its figures do not show what is wrong. */

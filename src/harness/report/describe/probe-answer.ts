@@ -14,7 +14,6 @@ import {
   type Probe,
 } from '../../results/run/index.ts';
 import type { Item } from '../blocks.ts';
-import { fioHeadline } from './fio.ts';
 import { ifKnown, joined, labelsOf, orDash } from './parts.ts';
 import { capacityParts } from './probe-capacity.ts';
 
@@ -70,13 +69,24 @@ function probeAnswer(probe: Probe): string {
   const [deciding] = checksOf(probe);
   const yes = isFioTest(probe) ? 'It passes fio’s test.' : 'Yes.';
   const opening = { pass: yes, fail: 'No.', inconclusive: `Cannot tell, because ${deciding.because}.` }[verdict];
-  if (probe.recipe === 'fio') return `${opening} ${fioHeadline(probe, budgetOf(probe))}`;
+  if (probe.recipe === 'fio') return `${opening} ${fioAnswer(probe)}`;
   const isByP99 = verdict === 'pass' || deciding.id === 'wal-fsync';
   const answer = isByP99
     ? (recipeView(probe).headline ?? `${opening} ${p99Text(probe)}.`)
     : `${opening} ${deciding.text}.`;
   const warned = checksOf(probe).flatMap(({ isWarning, text }) => (isWarning && verdict === 'pass' ? `${text}.` : []));
   return joined([answer, neighbourText(probe), ...warned, cause && `Cause: ${cause}.`], ' ');
+}
+
+function fioAnswer(probe: Probe): string {
+  const [p99Ms, budgetMs] = [probe.walFsyncMs.p99, budgetOf(probe)];
+  const side = (p99Ms ?? Infinity) < budgetMs ? 'within' : 'over';
+  const noted = probe.warnings.flatMap(({ code, text }) =>
+    ['fio-writes-wait', 'fio-stall'].includes(code) ? text : [],
+  );
+  return [`fio measured a p99 of ${formatMs(p99Ms ?? 0)}, ${side} the limit of ${formatMs(budgetMs)}.`, ...noted].join(
+    ' ',
+  );
 }
 
 export function neighbourText({ phases = [], method }: Probe): string | undefined {

@@ -1,5 +1,5 @@
 /** The shape of a check. */
-import type { Rule } from '../../rule.ts';
+import type { Thresholds } from '../../thresholds.ts';
 import { type Case, isWatched } from '../case.ts';
 import type { ClusterFacts, EndpointFacts } from '../../../results/diagnosis/facts.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
@@ -20,10 +20,11 @@ export interface Outcome {
   readonly unread?: readonly string[];
 }
 
-/** Its id is the name of the check. */
-export interface CheckRule<Id extends string, Figures = unknown> extends Rule<Subject, Outcome & Figures> {
+/** Its id is the name of the check. It has a limit, whose value `check` receives, or names its source itself. */
+export type CheckRule<Id extends string, Figures = unknown> = {
   readonly id: Id;
-}
+  check(subject: Subject, limit: number): (Outcome & Figures) | false | undefined;
+} & ({ readonly limit: keyof Thresholds; readonly source?: string } | { limit?: undefined; readonly source: string });
 
 /** `unread` is for a check of all members. One member shows a fault, but a pass needs each. */
 export function passesIf(isGood: boolean, unread: readonly string[] = []): Outcome {
