@@ -8,13 +8,13 @@ type Verdicts = ReturnType<typeof verdictsOn>;
 const commands = (verdicts: Verdicts) => Object.keys(verdicts) as Command[];
 
 it('never improves a verdict when samples become slower', async () => {
-  const property = fc.asyncProperty(fault, fc.integer({ min: 110, max: 250 }), async (one, percent) => {
+  const property = fc.asyncProperty(fault, fc.integer({ min: 110, max: 400 }), async (one, percent) => {
     const before = verdictsOn(await traceOf([one]));
     const after = verdictsOn(await traceOf([{ ...one, ms: (one.ms * percent) / 100 }]));
     for (const command of commands(before))
       expect(VERDICTS.indexOf(after[command]), command).toBeLessThanOrEqual(VERDICTS.indexOf(before[command]));
   });
-  await fc.assert(property, CASES);
+  await fc.assert(property, { ...CASES, numRuns: 48 });
 });
 
 const share = (mostPercent: number) => fc.integer({ min: 0, max: mostPercent }).map((percent) => percent / 100);
