@@ -27,7 +27,7 @@ export type Shortage = Ruling<Keeper, { member: string; share: number; otherCpus
 /** Empty for members that run elsewhere. */
 export function cpuWaits(samples: readonly MemberSample[]): Wait[] {
   return samples.flatMap(({ member, t, seconds, process }) => {
-    if (process?.waitedS === undefined || seconds <= 0) return [];
+    if (process === undefined || seconds <= 0) return [];
     const { ranS = 0, throttledS = 0, stoppedS = 0, stolenS = 0, otherProgramsS = 0, isSaturated } = process;
     const queuedS = Math.max(0, contendedSeconds(process, seconds) - throttledS);
     const lostS = throttledS + stoppedS + stolenS + queuedS;

@@ -32,8 +32,8 @@ const ORDER = [
   { rule: plannedFault },
   { rule: absentMember, isOutage: true },
   { rule: restartedMember },
-  { rule: limitedMember, places: ['cpu'] },
   { rule: slowDisk, places: ['wal', 'apply'] },
+  { rule: limitedMember, places: ['cpu'], holdsUp: true },
   { rule: coldDatabases, places: ['apply', 'read'] },
   { rule: floodingClient, places: ['read', 'apply', 'cpu'] },
   { rule: largeReads },
@@ -72,7 +72,7 @@ interface Row {
   readonly places?: readonly Place[];
   /** It is the answer whatever else happened. */
   readonly isOutage?: true;
-  /** It also makes the syncs of its member slow, by a time that nobody measured. */
+  /** It also makes the syncs of its member slow, maybe by more than was measured. */
   readonly holdsUp?: true;
 }
 

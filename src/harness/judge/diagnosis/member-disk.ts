@@ -9,6 +9,7 @@ import {
 import { type Verdict, worstFirst } from '../../results/run/index.ts';
 import { cpuWaits } from '../cpu-waits.ts';
 import { longestMs } from '../disk/bounds.ts';
+import { thresholdsFor } from '../disk/checks.ts';
 import { diskTimes, judgeMemberDisk } from '../disk/members.ts';
 import type { DiskCheck } from '../disk/shapes.ts';
 import type { Ruling } from '../ruling.ts';
@@ -73,7 +74,7 @@ function checksOf(member: Observed, context: Case): readonly DiskCheck[] {
   const { answered, info } = member;
   if (context.miss) return context.miss.diskChecks.get(info.name) ?? [];
   const limits = {
-    thresholds: wasDisturbed(member, context) ? context.limits : withTolerance(context.limits),
+    thresholds: withTolerance(context.limits, wasDisturbed(member, context)),
     isStrict: context.limits.slowApply.value <= context.limits.backendCommitP99.value,
     // Too short a timeout is a cause of its own, and no fault of the disk.
     timeouts: { electionTimeoutMs: Math.max(PAUSE_MS, info.local?.electionMs ?? info.electionMs ?? 0) },
@@ -131,10 +132,12 @@ function findingFor(check: DiskCheck, { answered }: Observed): DiskFinding {
   return { id: percentileFinding(times, check.outside ? 'fail' : verdict, needed), figure, times, needed, fromS, toS };
 }
 
-/** `--limit walFsyncDegradedP99=…` allows slower syncs as long as they do no harm. */
-function withTolerance(limits: Thresholds): Thresholds {
-  const isGiven = limits.walFsyncDegradedP99 !== DEFAULT_THRESHOLDS.walFsyncDegradedP99;
-  return isGiven ? { ...limits, walFsyncHealthyP99: limits.walFsyncDegradedP99 } : limits;
+/** `--limit walFsyncDegradedP99=…` allows slower syncs as long as they do no harm. Writes may wait for the syncs that are allowed. */
+function withTolerance(limits: Thresholds, isHarmed: boolean): Thresholds {
+  const isGiven = !isHarmed && limits.walFsyncDegradedP99 !== DEFAULT_THRESHOLDS.walFsyncDegradedP99;
+  const allowed = isGiven ? limits.walFsyncDegradedP99 : limits.walFsyncHealthyP99;
+  if (allowed === DEFAULT_THRESHOLDS.walFsyncHealthyP99) return limits;
+  return { ...limits, walFsyncHealthyP99: allowed, writeWait: thresholdsFor(allowed.value).writeWait };
 }
 
 function percentileFinding(times: Buckets, verdict: Verdict, limitMs: number): Percentile {

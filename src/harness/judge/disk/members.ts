@@ -46,9 +46,11 @@ export function diskTimes(
   given: readonly DiskSlice[],
   limits: readonly DiskLimits[],
 ): DiskTimes & { readonly windows: (DiskTimes & Period)[] } {
+  const waitMs = limits[0]?.thresholds?.writeWait.value;
   const slices = given.map((slice) => {
     const syncs = latencyOfBuckets(addBuckets([slice.syncs]));
-    return { ...slice, ...heldUpIn(syncs, slice.toS - slice.fromS), isTimed: slice.toS > slice.fromS || !syncs.count };
+    const spanS = slice.toS - slice.fromS;
+    return { ...slice, ...heldUpIn(syncs, spanS, waitMs), isTimed: spanS > 0 || !syncs.count };
   });
   const added = (some: typeof slices): DiskTimes => ({
     walFsyncMs: latencyOfBuckets(addBuckets(some.map(({ syncs }) => syncs))),

@@ -95,7 +95,8 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
     };
   },
   'doubtful-disk': ({ disk, earlierChanges }, context) => {
-    const { info } = disk.member;
+    const { info, syncs } = disk.member;
+    const long = disk.finding.id === 'long-call' ? countOver(syncs, longestMs(syncs)) : 0;
     const shortage = disk.check?.outside?.shortage;
     return {
       because: `the disk of ${info.name} may be too slow`,
@@ -106,6 +107,7 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
       detail: diskText(disk, context),
       omitsChanges: true,
       evidence: [
+        long > 1 && `${formatCount(long)} of its WAL syncs took over ${formatMs(longestMs(syncs))}.`,
         shortage && `Its syncs include waits for a CPU: ${shortageWords(shortage).detail}.`,
         ...syncTexts(context, info.name),
       ],
