@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { judgeRun } from '../../dist/harness/judge/index.js';
+import { runResult } from '../../dist/harness/report/wording/run/result.js';
 import { etcdmark } from './support/etcdmark.mjs';
 import { ETCD, MEMORY, startCluster, stopCluster } from './support/planted-cluster.mjs';
 import { withSlowVolume } from './support/slow-volume.mjs';
@@ -168,7 +168,7 @@ function replay(folder) {
   return readdirSync(folder).flatMap((file) => {
     const name = file.replace('.json.gz', '').replaceAll('=', ':');
     const run = JSON.parse(gunzipSync(readFileSync(join(folder, file))).toString());
-    const [near, far] = [grade(name, name, judgeRun(run)), grade(name, `${name} from afar`, judgeRun(fromAfar(run)))];
+    const [near, far] = [grade(name, name, runResult(run)), grade(name, `${name} from afar`, runResult(fromAfar(run)))];
     return far === 'WRONG' ? [near, far] : near;
   });
 }

@@ -18,7 +18,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { fileURLToPath, URL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { judge } from '../../dist/harness/judge/run-reasons.js';
+import { judgeRun } from '../../dist/harness/judge/run/reasons.js';
 import { latencyOf } from '../../dist/harness/results/histogram.js';
 import { loadRun } from '../../dist/harness/store/read-result.js';
 import { toText } from '../../dist/harness/report/formats/text.js';
@@ -94,7 +94,8 @@ function* problemsOf(run, target) {
   const worst = ['✗', '?', '✓'].find((sign) => reasons.some((one) => one.sign === sign));
   if (SIGNS[worst] !== verdict) yield `the verdict is ${verdict}, but its worst reason is '${worst}'`;
   if (target === 'slow' && verdict === 'pass') yield 'a disk with an fsync p99 of 30 ms passed';
-  if (verdict === 'pass' && judge(withLateGenerator(run)).verdict !== 'pass') yield 'a late generator changes the pass';
+  if (verdict === 'pass' && judgeRun(withLateGenerator(run))[0].verdict !== 'pass')
+    yield 'a late generator changes the pass';
 }
 
 /** Whether the printed figure meets the printed limit. */

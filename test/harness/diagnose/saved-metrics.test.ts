@@ -6,6 +6,7 @@ import { runCli } from '../../support/cli.ts';
 import { A, caseText, fromFiles, histogram } from './support.ts';
 
 const STALLS = caseText('metrics-rare-stalls.txt');
+const WAL = 'etcd_disk_wal_fsync_duration_seconds';
 const HEALTHY = histogram({ 1: 100_000 });
 
 it.each([
@@ -13,10 +14,11 @@ it.each([
   ['quoted in a mail', `Hello,\r\n${STALLS.replace(/^/gm, '>  ').replaceAll('\n', '\r\n')}`],
   ['without sum and count', STALLS.replace(/.*_(sum|count) .*\n/g, '')],
   ['as UTF-16', Buffer.from(`\ufeff${STALLS}`, 'utf16le')],
-])('rare stalls are the disk: %s', async (_, content) => {
+])('rare stalls in an unknown time put the disk in doubt: %s', async (_, content) => {
   const { cause, text, evidence } = await fromFiles('metrics', content);
-  expect(cause).toBe('disk');
-  expect(text).toContain('354 took over 128 ms and 48 took over 512 ms');
+  expect(cause).toBe('unknown');
+  expect(text).toContain('may be too slow');
+  expect(evidence.join()).toContain('48 of its WAL syncs took over 512 ms');
   expect(evidence.join()).toContain('99% of them under 4 ms');
 });
 
@@ -36,7 +38,7 @@ it.each([
 
 it('judges the time between two files of a member by itself', async () => {
   const id = `etcd_server_id{server_id="${A}"} 1\n`;
-  const later = id + histogram({ 1: 100_000, 100: 300 });
+  const later = id + histogram({ 1: 100_000, 50: 300 });
   expect((await fromFiles('metrics', later)).cause).toBe('none');
   expect(await fromFiles('metrics', later, id + HEALTHY)).toMatchObject({ cause: 'disk', members: [{ id: A }] });
 });
@@ -45,7 +47,10 @@ it('warns of commits of 40 ms on any member, and fails them with --strict-commit
   const folder = mkdtempSync(join(tmpdir(), 'etcdmark-files-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const commits = (ms: number) => histogram({ [ms]: 1_000 }, 'etcd_disk_backend_commit_duration_seconds');
-  const members = { stalled: histogram({ 1: 100_000, 200: 1 }) + commits(4), committing: HEALTHY + commits(40) };
+  const members = {
+    stalled: histogram({ 1: 100_000, 200: 1 }) + `${WAL}_sum 90\n` + commits(4),
+    committing: HEALTHY + commits(40),
+  };
   const argv = Object.entries(members).map(([name, text]) => {
     writeFileSync(join(folder, name), text);
     return `--metrics=${join(folder, name)}`;

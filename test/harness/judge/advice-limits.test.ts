@@ -1,6 +1,7 @@
 /** Heartbeat interval and election timeout on both sides of each limit, and what becomes of stored advice. */
 import { describe, expect, it } from 'vitest';
-import { judgementOf, judgeRun } from '../../../src/harness/judge/run.ts';
+import { harmlessAdvice, runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { plannedTimeouts, timeouts, timeoutsForPeers } from '../../../src/harness/judge/timeouts.ts';
 import type { Probe, Recommendation, Settings } from '../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../support/run-builder.ts';
@@ -41,7 +42,7 @@ it.each<[NonNullable<Changes['target']>, string]>([
 });
 
 describe('a stored run', () => {
-  const run = judgeRun(loaded({ server: { dbSizeBytes: 5000 } }));
+  const run = runResult(loaded({ server: { dbSizeBytes: 5000 } }));
 
   it.each<[string, string, number, number | null, boolean]>([
     ['election-timeout', 'ms', 2000, 2000, true],
@@ -52,20 +53,18 @@ describe('a stored run', () => {
     ['snapshot-count', 'entries', 2000, 1000, true],
   ])('with advice to change %s (%s) from %i to %s keeps it: %s', (name, unit, current, recommended, isKept) => {
     const stored: Recommendation = { ...run.recommendations[0]!, setting: name, unit, current, recommended };
-    const { recommendations } = judgementOf({ ...run, findings: [], recommendations: [stored] });
+    const recommendations = harmlessAdvice({ ...run, findings: [], recommendations: [stored] });
     expect(recommendations.includes(stored)).toBe(isKept);
   });
 
   it('gets advice only if it has none', () => {
-    expect(judgementOf({ ...run, findings: [], recommendations: [] }).findings).toEqual(run.findings);
+    const { reasons: _reasons, ...early } = run;
+    expect(upgraded({ ...early, findings: [], recommendations: [] }).findings).toEqual(run.findings);
     const own = { findings: run.findings.slice(0, 1), recommendations: run.recommendations.slice(0, 1) };
-    expect(judgementOf({ ...run, ...own })).toMatchObject(own);
+    expect(upgraded({ ...run, ...own })).toMatchObject(own);
   });
 
   it('keeps a verdict that its reasons no longer give', () => {
-    expect(judgementOf({ ...run, verdict: 'fail' })).toMatchObject({
-      verdict: 'fail',
-      headline: 'The verdict was fail when the run was measured.',
-    });
+    expect(upgraded({ ...run, verdict: 'fail' }).verdict).toBe('fail');
   });
 });

@@ -6,13 +6,21 @@ import { fleetDocument } from '../../../src/harness/fleet/document.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
 import { verdictOf } from '../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
-import { adviceForAll, decisionOf, judgementOf, judgeRun, reAdvise } from '../../../src/harness/judge/index.ts';
+import { adviceForAll } from '../../../src/harness/judge/index.ts';
+import { advised as readvised, assessmentDecision, runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { withPeers } from '../../../src/harness/report/wording/settings.ts';
 import { readLiveEtcd } from '../../../src/harness/probe/live-etcd.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { addBuckets } from '../../../src/harness/results/run/buckets.ts';
-import { parseRun, type Recommendation, serializeRun, type Verdict } from '../../../src/harness/results/run/index.ts';
+import {
+  parseRun,
+  type Recommendation,
+  type Run,
+  serializeRun,
+  type Verdict,
+} from '../../../src/harness/results/run/index.ts';
 import { GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
 import { checksOf, durations, findCause, timeline } from './diagnosis/support.ts';
 
@@ -35,11 +43,11 @@ async function verdictsOn(quick: number, between: number, slow: number): Promise
   const metrics = lines.map((line) => `etcd_disk_wal_fsync_duration_seconds_${line}\n`).join('');
   const etcd = { evidence: '', metricsUrls: ['unused'] };
   const live = await readLiveEtcd(hostTree(), etcd, { budgetMs: 10, confidence: 0.95 }, () => Promise.resolve(metrics));
-  const run = judgeRun({ ...unprobed, server: { ...remote.server, walFsyncMs: live.walFsyncMs! } });
+  const run = runResult({ ...unprobed, server: { ...remote.server, walFsyncMs: live.walFsyncMs! } });
   const { severity } = run.findings.find(({ code }) => code.startsWith('disk-'))!;
   return {
     run: run.verdict,
-    assess: decisionOf([run]).verdict,
+    assess: assessmentDecision([run]).verdict,
     advise: severity === 'good' ? 'pass' : severity === 'unknown' ? 'inconclusive' : 'fail',
     diagnose: verdictOf(findCause(watchedWith({ syncs })).cause),
     check: diagnosed('quick disk', { syncs }),
@@ -85,8 +93,8 @@ it.each([
 ])('a database of %d GiB in a quota of %d GiB gets %d GiB everywhere', (file, quota, advised, room) => {
   const [fileBytes, quotaBytes] = [file * GIB, quota * GIB];
   const server = { ...remote.server, dbSizeBytes: fileBytes, dbSizeStartBytes: fileBytes };
-  const run = judgeRun({ ...withSettings(remote, { quotaBackendBytes: quotaBytes }), server });
-  for (const advice of [run.recommendations, reAdvise(run, {}).recommendations, adviceForAll([run.recommendations])]) {
+  const run = runResult({ ...withSettings(remote, { quotaBackendBytes: quotaBytes }), server });
+  for (const advice of [run.recommendations, readvised(run, {}).recommendations, adviceForAll([run.recommendations])]) {
     expect(advice.find(({ unit }) => unit === 'bytes')?.recommended).toBe(advised * GIB);
   }
   const kinds = [{ name: 'pods', count: 10, updatesPerS: 0, createsPerS: 0 }];
@@ -105,7 +113,7 @@ it.each([1, 130, 400])('one disk and a round trip of %d ms get the same verdict 
   const peer = { address: '10.0.0.2:2380', connectMs: latencyOf([ms]), requestMs: latencyOf([ms]) };
   for (const disk of [quickDisk!, slowDisk]) {
     const measured = { ...withSettings(remote, {}), disk };
-    const run = judgeRun({ ...measured, facts: rtt(peer.requestMs.mean!) });
+    const run = runResult({ ...measured, facts: rtt(peer.requestMs.mean!) });
     const fleet = fleetDocument(
       { hosts: [{ host: 'a', probe: disk }], roundTrips: [{ from: 'a', to: 'b', peer }], sharedStorage: [] },
       { warnAboveMs: 10, accepted: false },
@@ -114,26 +122,27 @@ it.each([1, 130, 400])('one disk and a round trip of %d ms get the same verdict 
     expect(probed).toHaveLength(2);
     for (const advice of [
       run.recommendations,
-      reAdvise(measured, rtt(peer.requestMs.mean!)).recommendations,
+      readvised(runResult(measured), rtt(peer.requestMs.mean!)).recommendations,
       fleet.timeouts,
     ]) {
       expect(timeouts(advice)).toEqual(probed);
     }
-    for (const verdict of [run.verdict, decisionOf([run]).verdict, fleet.verdict]) expect(verdict).toBe(disk.verdict);
+    for (const verdict of [run.verdict, assessmentDecision([run]).verdict, fleet.verdict])
+      expect(verdict).toBe(disk.verdict);
   }
 });
 
 describe('a stored run', () => {
   it('is not judged again', async () => {
     const reasons = [{ metric: 'total.errors', verdict: 'fail', text: 'An older limit was missed' } as const];
-    const run = parseRun(serializeRun({ ...judgeRun(remote), verdict: 'fail', reasons }), 'run.json');
-    expect(decisionOf([run]).verdict).toBe('fail');
+    const run = parseRun(serializeRun({ ...runResult(remote), verdict: 'fail', reasons }), 'run.json');
+    expect(assessmentDecision([run]).verdict).toBe('fail');
     expect(await render(run, 'text')).toContain('An older limit was missed');
   });
 
   it('without reasons gets them, and keeps its verdict', () => {
-    const run = { ...remote, verdict: 'fail' } as const;
-    expect(judgementOf(run)).toMatchObject({ verdict: 'fail', reasons: judgeRun(remote).reasons });
-    expect(decisionOf([run]).verdict).toBe('fail');
+    const run = upgraded<Run>({ ...remote, verdict: 'fail' });
+    expect(run).toMatchObject({ verdict: 'fail', reasons: runResult(remote).reasons });
+    expect(assessmentDecision([run]).verdict).toBe('fail');
   });
 });

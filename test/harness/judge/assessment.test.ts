@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { commonFindings, decisionOf, loadVerdict } from '../../../src/harness/judge/assessment.ts';
-import { judgeRun } from '../../../src/harness/judge/run.ts';
+import { loadVerdict } from '../../../src/harness/judge/assessment.ts';
+import { commonFindings } from '../../../src/harness/report/wording/run/findings.ts';
+import { assessmentDecision, runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { latencyOfBuckets } from '../../../src/harness/results/run/buckets.ts';
 import type { Finding, Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, CLEAN_AUDIT } from '../../support/run-builder.ts';
@@ -10,22 +11,18 @@ import { bucketed, type Changes, cpuSamples, crowded, loaded, timed } from './lo
 
 const disk = buildProbe({ samples: 100 });
 const slowDisk = buildProbe({ samples: 100, medianMs: 60 });
-const run = (changes: Changes = {}): Run => judgeRun(loaded(changes));
+const run = (changes: Changes = {}): Run => runResult(loaded(changes));
 const syncsOf = (ms: number): Changes => ({ server: { walFsyncMs: bucketed({ [ms]: 1000 }) } });
 
 describe('a probe that passed', () => {
   const slowedByCpu = { server: { walFsyncMs: bucketed({ 1: 980, 32: 20 }) } };
-  const short = (changes: Changes): Run => judgeRun(crowded({ ...slowedByCpu, ...changes }));
+  const short = (changes: Changes): Run => runResult(crowded({ ...slowedByCpu, ...changes }));
 
   it.each<[string, string, Changes]>([
-    ['on the same disk', 'pass', { target: { volume: disk.volume } }],
-    ['on another disk', 'inconclusive', { target: { volume: { ...disk.volume, device: 'sdb' } } }],
-    ['of a running cluster', 'inconclusive', { target: { kind: 'endpoints' } }],
-    ['on a simulated disk', 'inconclusive', { target: { diskModel: 'gp3' } }],
-    ['that was cut short', 'inconclusive', { partial: true }],
+    ['on the same disk', 'inconclusive', { target: { volume: disk.volume } }],
     ['that failed', 'fail', { total: { errors: 100 } }],
   ])('and a load that was short of CPU %s: %s', (_, verdict, changes) => {
-    expect(decisionOf([short({ disk, ...changes })]).verdict).toBe(verdict);
+    expect(assessmentDecision([short({ disk, ...changes })]).verdict).toBe(verdict);
   });
 
   it.each<[string, string | undefined, Changes]>([
@@ -34,7 +31,7 @@ describe('a probe that passed', () => {
     ['of three members on one disk', 'shared', { ...syncsOf(64), target: { members: 3 } }],
     ['without metrics of a member', undefined, { server: { unseenMembers: ['m2'] } }],
   ])('does not settle a load %s', (_, doubt, changes) => {
-    const decision = decisionOf([run({ disk, ...changes })]);
+    const decision = assessmentDecision([run({ disk, ...changes })]);
     expect([decision.verdict, decision.doubt]).toEqual(['inconclusive', doubt]);
   });
 
@@ -43,32 +40,40 @@ describe('a probe that passed', () => {
     ['that waited for a CPU far less than that', cpuSamples('m1', [40, 30])],
   ])('is overruled by members with every sync at 15 ms %s', (_, samples) => {
     const server = { walFsyncMs: latencyOfBuckets(bucketsOf(15, 1000)) };
-    expect(decisionOf([run({ disk }), run({ disk, server, samples })])).toMatchObject({
+    expect(assessmentDecision([run({ disk }), run({ disk, server, samples })])).toMatchObject({
       verdict: 'fail',
       metric: 'server.walFsyncMs.p99',
-      next: 'Use a faster disk.',
+      remedy: 'faster-disk',
     });
   });
 
   it('does not outweigh the stored fail of a load', () => {
     const stored: Run = { ...run({ disk, ...syncsOf(16) }), verdict: 'fail' };
-    expect(decisionOf([stored])).toMatchObject({ verdict: 'fail', metric: 'server.walFsyncMs.p99' });
+    expect(assessmentDecision([stored])).toMatchObject({ verdict: 'fail', metric: 'server.walFsyncMs.p99' });
   });
 
   it('decides also if it belongs to a later run, but settles no load without it', () => {
-    expect(decisionOf([run(), run({ disk })])).toMatchObject({ verdict: 'pass', metric: 'disk.walFsyncMs.p99' });
-    expect(decisionOf([short({}), run({ disk })]).verdict).toBe('inconclusive');
+    expect(assessmentDecision([run(), run({ disk })])).toMatchObject({
+      verdict: 'pass',
+      metric: 'disk.walFsyncMs.p99',
+    });
+    expect(assessmentDecision([short({}), run({ disk })]).verdict).toBe('inconclusive');
   });
 });
 
 describe('healthy members', () => {
-  const near = { walFsyncMs: timed(1000, 11, 12) };
+  const near = { walFsyncMs: timed(1000, 10, 12) };
   const on = (name: string, changes = {}) => ({ observations: observed(name, changes) });
 
   it.each<[string, string, Probe]>([
     ['near a limit', 'pass', judged(near)],
+    ['just over a limit', 'inconclusive', judged({ walFsyncMs: timed(1000, 11, 12) })],
     ['with few samples', 'pass', judged({ walFsyncMs: timed(50, 0, 0) })],
-    ['on a busy CPU', 'pass', judged({ walFsyncMs: timed(1000, 100, 30) }, on('sata-ssd', { cpuWaitShare: 0.5 }))],
+    [
+      'on a busy CPU',
+      'inconclusive',
+      judged({ walFsyncMs: timed(1000, 100, 30) }, on('sata-ssd', { cpuWaitShare: 0.5 })),
+    ],
     ['that failed', 'fail', judged({ walFsyncMs: timed(1000, 100, 30) })],
     ['near a limit and unsafe', 'fail', judged(near, on('nvme-luks-lvm'))],
     ['near a limit and in memory', 'inconclusive', judged(near, on('tmpfs'))],
@@ -76,7 +81,7 @@ describe('healthy members', () => {
     ['that had not ended', 'inconclusive', judged({}, on('sata-ssd', { unfinishedStep: 'a' }))],
   ])('after a probe %s: %s', (_, verdict, probe) => {
     expect(probe.verdict).not.toBe('pass');
-    expect(decisionOf([run({ disk: probe }), run({ disk: probe })]).verdict).toBe(verdict);
+    expect(assessmentDecision([run({ disk: probe }), run({ disk: probe })]).verdict).toBe(verdict);
   });
 
   it.each<[string, Changes]>([
@@ -84,7 +89,7 @@ describe('healthy members', () => {
     ['were on another disk', { target: { volume: { ...disk.volume, device: 'sdb' } } }],
     ['were cut short', { partial: true }],
   ])('settle nothing if they %s', (_, changes) => {
-    expect(decisionOf([run({ disk: judged(near), ...changes })]).verdict).toBe('inconclusive');
+    expect(assessmentDecision([run({ disk: judged(near), ...changes })]).verdict).toBe('inconclusive');
   });
 });
 
@@ -93,7 +98,7 @@ describe('without a probe', () => {
     [1, 8],
     [8, 1],
   ])('the slower of loads with syncs of %i and %i ms decides', (...all) => {
-    expect(decisionOf(all.map((ms) => run(syncsOf(ms))))).toMatchObject({
+    expect(assessmentDecision(all.map((ms) => run(syncsOf(ms))))).toMatchObject({
       verdict: 'pass',
       metric: 'server.walFsyncMs.p99',
       measured: bucketed({ 8: 1000 }).p99,
@@ -102,7 +107,7 @@ describe('without a probe', () => {
 
   it('a load that wrote nothing does not pass the disk', () => {
     const reads = run({ server: { walFsyncMs: bucketed({}) }, audit: { ...CLEAN_AUDIT, acknowledgedWrites: 0 } });
-    expect([reads.verdict, decisionOf([reads]).verdict]).toEqual(['pass', 'inconclusive']);
+    expect([reads.verdict, assessmentDecision([reads]).verdict]).toEqual(['pass', 'inconclusive']);
   });
 });
 
@@ -125,8 +130,8 @@ describe('the findings of several runs', () => {
   });
   const merged = (first: Finding[], second: Finding[], changes: Changes = {}): string[] =>
     commonFindings([
-      { run: loaded({ profile: { name: 'one' }, ...changes }), findings: first },
-      { run: loaded({ profile: { name: 'two' } }), findings: second },
+      { ...run({ profile: { name: 'one' }, ...changes }), findings: first },
+      { ...run({ profile: { name: 'two' } }), findings: second },
     ]).map(({ severity, title }) => `${severity} ${title}`);
 
   it('keep the worst of each code, list the worst first, and name the runs unless all have it', () => {

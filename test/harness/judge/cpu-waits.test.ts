@@ -1,83 +1,97 @@
-/** How much of a delay the waits for a CPU excuse, on both sides of each limit. */
+/** How long members were kept from a CPU, and by whom, on both sides of each limit. */
 import { expect, it } from 'vitest';
-import {
-  cpuShortage,
-  longestWaitMs,
-  otherPrograms,
-  waitFinder,
-  waitsExplain,
-} from '../../../src/harness/judge/cpu-waits.ts';
-import type { MemberSample } from '../../../src/harness/results/run/index.ts';
-import { bucketed, type Changes, cpuSamples, crowded, exactly, loaded } from './loaded.ts';
+import { cpuShortage, cpuWaits, longestWaitMs, type Wait, waitedMs } from '../../../src/harness/judge/cpu-waits.ts';
+import { runWaits } from '../../../src/harness/judge/run/timeline.ts';
+import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
+import { loaded } from './loaded.ts';
 
-const idle = cpuSamples('m0', [1, 0]);
-const at = (t: number, cpuDeniedPercent: number): MemberSample => ({ t, member: 'm1', metrics: { cpuDeniedPercent } });
+type Process = Partial<NonNullable<MemberSample['process']>>;
+
+function waits(process: Process, t = 1, seconds = 1, member = 'm1'): Wait[] {
+  return cpuWaits([{ member, t, seconds, answerMs: 1, process: { isStopped: false, ...process } }]);
+}
+
+/** 2,000 waits of 0.2 ms. */
+const HAND_OVERS = { ranS: 0.3, waitedS: 0.4, waits: 2000 };
+
+it.each<[string, Process, string?, number?]>([
+  ['a limit for 1 % of the time', { throttledS: 0.01 }],
+  ['a limit for longer', { throttledS: 0.011 }, 'cpu-limit', 0.011],
+  ['a limit, which the run queue counts too', { throttledS: 0.8, waitedS: 0.8 }, 'cpu-limit', 0.8],
+  ['a signal for 1 % of the time', { stoppedS: 0.01 }],
+  ['a signal for longer', { stoppedS: 0.011 }, 'stopped', 0.011],
+  ['steal time of 1 %', { stolenS: 0.01 }],
+  ['more steal time', { stolenS: 0.011 }, 'steal-time', 0.011],
+  ['several keepers', { stolenS: 0.2, throttledS: 0.1 }, 'steal-time', 0.3],
+  ['keepers that add up to more than its time', { stolenS: 0.5, throttledS: 0.9 }, 'cpu-limit', 1],
+  ['short waits beside a free CPU', { ...HAND_OVERS, idleS: 0.25, otherProgramsS: 1 }],
+  ['short waits without one', { ...HAND_OVERS, idleS: 0.24 }, 'crowded', 0.4],
+  ['waits of just under a time slice', { waitedS: 0.375, waits: 501, idleS: 60 }],
+  ['waits of a time slice', { waitedS: 0.375, waits: 500, idleS: 60 }, 'crowded', 0.375],
+  ['waits of an unknown kind for 29 %', { waitedS: 0.29 }],
+  ['those for 30 %', { waitedS: 0.3 }, 'crowded', 0.3],
+  ['other programs that ran as long as it', { ...HAND_OVERS, idleS: 0, otherProgramsS: 0.3 }, 'crowded', 0.4],
+  ['other programs that ran longer', { ...HAND_OVERS, idleS: 0, otherProgramsS: 0.31 }, 'other-programs', 0.4],
+  ['four threads that wait at once', { ranS: 1, waitedS: 3, idleS: 0 }, 'crowded', 0.75],
+  ['threads that run all the time', { ranS: 2 }],
+  ['one thread that does', { ranS: 1, isSaturated: true }, 'saturated', 1],
+])('a member with %s', (_, process, id, share) => {
+  const shortage = cpuShortage(waits(process));
+  expect(shortage?.id).toBe(id);
+  expect(shortage?.share ?? 0).toBeCloseTo(share ?? 0, 4);
+});
+
+it('knows no waits of a member that runs elsewhere', () => {
+  expect(cpuWaits([{ member: 'm1', t: 1, seconds: 1, answerMs: 1 }])).toEqual([]);
+});
+
+it('names the member that waited most, and weighs its samples by their time', () => {
+  const all = [
+    waits({ stolenS: 0.3 }),
+    waits({ stolenS: 1 }, 1, 1, 'm2'),
+    waits({ stolenS: 1, otherProgramsS: 2 }, 4, 3, 'm2'),
+  ];
+  expect(cpuShortage(all.flat())).toEqual({ id: 'steal-time', member: 'm2', share: 0.5, otherCpus: 0.5 });
+});
+
+it.each<[string, number, Wait[][]]>([
+  [
+    'the longest second of a member that catches up',
+    300,
+    [waits({ ranS: 0.59, stolenS: 0.3 }), waits({ stolenS: 0.2 }, 2)],
+  ],
+  ['both seconds of a member that does not', 500, [waits({ ranS: 0.61, stolenS: 0.3 }), waits({ stolenS: 0.2 }, 2)]],
+  ['all the time of a saturated member', 2000, [1, 2].map((t) => waits({ isSaturated: true }, t))],
+  ['nothing of a member that only works', 0, [1, 2].map((t) => waits({ ranS: 1 }, t))],
+  ['one second of a long sample', 200, [waits({ stolenS: 2 }, 10, 10)]],
+  ['the whole of a long sample that is behind', 9000, [waits({ stolenS: 9 }, 10, 10)]],
+])('a call can have waited for %s', (_, ms, all) => {
+  expect(longestWaitMs(all.flat())).toBeCloseTo(ms);
+});
 
 it.each([
-  [89, 29, undefined],
-  [90, 0, 'Member m1 used 90% of its CPUs'],
-  [0, 30, 'Member m1 waited for a CPU 30% of the time'],
-])('a member that runs %i and waits %i percent of the time is short of CPU: %s', (ran, waited, text) => {
-  const samples = [...idle, ...cpuSamples('m1', [ran, waited])];
-  expect(cpuShortage(loaded({ samples }))?.text).toBe(text);
+  [4, 5, 100],
+  [4.5, 6, 250],
+  [0, 3, 0],
+  [8, 9, 0],
+])('from %d to %d s, a member waited for %i ms', (fromS, toS, ms) => {
+  expect(waitedMs([...waits({ stolenS: 0.1 }, 5), ...waits({ stolenS: 0.4 }, 7, 2)], fromS, toS)).toBeCloseTo(ms);
 });
 
-it('weighs the use of the CPUs by the time that each sample spans', () => {
-  const [short, long] = cpuSamples('m1', [100, 0], [88, 0]);
-  const run = loaded({ samples: [short!, { ...long!, spanS: 3 }, at(9, 0)] });
-  expect(cpuShortage(run)?.value).toBe(91);
-});
+const QUEUED = { cpuPercent: 10, cpuDeniedPercent: 40, cpuWaitsPerS: 2000, cpuWaitMeanMs: 0.2 };
 
-it.each<[string, number, MemberSample[]]>([
-  ['the longest second of a member that catches up', 300, cpuSamples('m1', [59, 30], [59, 20])],
-  ['both seconds of a member that does not', 500, cpuSamples('m1', [60, 30], [59, 20])],
-  ['all the time of a member that uses its CPUs', 2000, cpuSamples('m1', [90, 0], [90, 0])],
-  ['nothing of a member that has some left', 0, cpuSamples('m1', [89, 0], [89, 0])],
-  ['each member in turn', 500, [...cpuSamples('m1', [1, 30]), ...cpuSamples('m2', [1, 20])]],
-  ['one second of a long sample', 200, [at(5, 0), at(15, 20)]],
-  ['the whole of a long sample that is behind', 9000, [at(5, 0), at(15, 90)]],
-])('a request can have waited for %s', (_, ms, samples) => {
-  expect(longestWaitMs(loaded({ samples }))).toBeCloseTo(ms);
-});
-
-it.each([
-  ['m1', 4, 5, 100],
-  ['m1', 4.5, 6, 250],
-  ['m1', 0, 3, 0],
-  ['m1', 8, 9, 0],
-  ['m2', 4, 5, 0],
-])('%s waited from %d to %d s for %i ms', (member, fromS, toS, ms) => {
-  expect(waitFinder(loaded({ samples: [at(5, 10), at(7, 20)] }))(member, fromS, toS)).toBeCloseTo(ms);
-});
-
-// Each second has a wait of 250 ms.
-it.each([
-  ['a p99 that is one wait over the limit', true, bucketed({ 1: 98, 512: 2 }), 6, 1],
-  ['a p99 that is further over it', false, bucketed({ 1: 98, 512: 2 }), 5, 9],
-  ['four syncs with four waits', true, bucketed({ 1: 95, 512: 5 }), 6, 4],
-  ['four syncs with three waits', false, bucketed({ 1: 95, 512: 5 }), 6, 3],
-  ['a p99 apart from its slowest sync', true, bucketed({ 1: 98, 512: 1, 8192: 1 }), 6, 1],
-  ['a timed p99 that is one wait over the limit', true, exactly(260), 10, 1],
-  ['a timed p99 that is further over it', false, exactly(261), 10, 1],
-])('waits explain %s: %s', (_, isExplained, latency, limitMs, seconds) => {
-  const samples = Array.from({ length: seconds }, (_, i) => at(i + 1, 25));
-  expect(waitsExplain(loaded({ samples }), latency, limitMs)).toBe(isExplained);
-});
-
-it.each<[string, boolean, Changes]>([
-  ['a member waits longer than it runs', true, { samples: [...idle, ...cpuSamples('m1', [10, 11])] }],
-  ['it waits as long as it runs', false, { samples: cpuSamples('m1', [10, 10]) }],
-  ['the run uses less than half of them', true, { generator: { cpuUsPerOp: 899 } }],
-  ['it uses half of them', false, { generator: { cpuUsPerOp: 900 } }],
-  ['it uses half of its limit', false, { generator: { cpuUsPerOp: 400 }, environment: { cpuLimit: 1 } }],
-  ['its use is unknown', false, { server: { cpuUsPerOp: null } }],
-  ['the members run elsewhere', false, { target: { cpuCount: undefined } }],
-  ['the run paused a member', false, { events: [{ t: 1, kind: 'fault', text: 'Paused' }] }],
-  ['it compacted', true, { events: [{ t: 1, kind: 'compaction', text: 'Compacted' }] }],
-])('other programs took the CPUs if %s: %s', (_, isTaken, changes) => {
-  expect(otherPrograms(crowded(changes)).length > 0).toBe(isTaken);
-});
-
-it('tells in percent how long the member waited, and how much the run used', () => {
-  expect(otherPrograms(crowded()).map(({ value }) => value)).toEqual([75, 5]);
+it.each<[string | undefined, Record<string, number>]>([
+  ['cpu-limit', { cpuDeniedPercent: 20, cpuThrottledPercent: 20 }],
+  ['stopped', { cpuDeniedPercent: 20, cpuStoppedPercent: 20 }],
+  ['steal-time', { cpuDeniedPercent: 20, cpuStoppedPercent: 20, cpuStolenPercent: 20 }],
+  [undefined, { ...QUEUED, idleCpus: 1 }],
+  ['crowded', { ...QUEUED, idleCpus: 0 }],
+  ['other-programs', { ...QUEUED, idleCpus: 0, otherProgramsCpus: 1.5 }],
+  [undefined, { cpuPercent: 89, cpuDeniedPercent: 0 }],
+  ['saturated', { cpuPercent: 90, cpuDeniedPercent: 0 }],
+])('finds %s in the stored figures %j, on a machine of any size', (id, metrics) => {
+  for (const cpuCount of [1, 64]) {
+    const run = loaded({ target: { kind: 'bundled', cpuCount }, samples: [{ t: 1, member: 'm1', metrics }] });
+    expect(cpuShortage(runWaits(run))?.id).toBe(id);
+  }
 });

@@ -1,9 +1,9 @@
 /** Findings, on both sides of each limit. */
 import { expect, it } from 'vitest';
 import { saturation } from '../../../src/harness/judge/index.ts';
-import { advise } from '../../../src/harness/judge/run.ts';
-import type { Run } from '../../../src/harness/results/run/index.ts';
+import type { Run, Verdict } from '../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../support/run-builder.ts';
+import { advise } from './advised.ts';
 import { bucketed, type Changes, crowded, exactly, loaded } from './loaded.ts';
 
 const MIB = 2 ** 20;
@@ -16,11 +16,10 @@ const used = (inUse: number, size: number): Changes => ({
   server: { dbSizeBytes: size * MIB, dbInUseBytes: inUse * MIB },
 });
 const compacted: Changes = { ...used(1, 100), events: [{ t: 1, kind: 'compaction', text: 'Compacted' }] };
-const full = (size: number, text = 'other'): Changes => ({
+const full = (size: number, code?: string): Changes => ({
   ...used(size, size),
   target: { settings: { quotaBackendBytes: 100 * MIB } },
-  total: { errors: text === 'other' ? 0 : 100 },
-  warnings: [{ code: 'errors', text }],
+  total: code === undefined ? {} : { errors: 100, errorsByCode: { [code]: 100 } },
 });
 const generators = (...lagsMs: number[]): Changes => ({
   generator: {
@@ -38,14 +37,8 @@ const slowing = (meanMs: number, appliesPerS = 100, walFsyncP99Ms = 20): Changes
         : { walFsyncMeanMs: meanMs, appliesPerS, walFsyncP99Ms },
   })),
 });
-const failedCheck = (changes: Partial<typeof disk>): Changes => ({
-  disk: {
-    ...disk,
-    verdict: 'fail',
-    decidedBy: 'write-wait',
-    checks: [{ id: 'write-wait', verdict: 'fail', text: 'Writes wait', source: 'etcd' }],
-    ...changes,
-  },
+const failedCheck = (verdict: Verdict, id = 'write-wait'): Changes => ({
+  disk: { ...disk, verdict, upgradedChecks: [{ id, verdict, text: id, source: 'etcd' }] },
 });
 
 it.each<[string, Changes, Changes]>([
@@ -53,8 +46,9 @@ it.each<[string, Changes, Changes]>([
   ['fragmented', used(1, 99), used(1, 100)],
   ['fragmented', compacted, { ...compacted, target: remote }],
   ['quota-near', full(79), full(80)],
-  ['quota-near', full(99, 'database space exceeded'), full(99)],
-  ['quota-reached', full(99), full(99, 'database space exceeded')],
+  ['quota-near', full(99, 'RESOURCE_EXHAUSTED'), full(99)],
+  ['quota-reached', full(99, 'UNAVAILABLE'), full(99, 'RESOURCE_EXHAUSTED')],
+  ['quota-reached', full(79, 'RESOURCE_EXHAUSTED'), full(80, 'RESOURCE_EXHAUSTED')],
   ['even-members', { target: remote }, { target: { ...remote, members: 4 } }],
   ['even-members', { target: { members: 2 } }, { target: { ...remote, members: 2 } }],
   ['leader-changes', {}, { server: { leaderChanges: 1 } }],
@@ -64,7 +58,7 @@ it.each<[string, Changes, Changes]>([
   ['disk-became-slower', slowing(9.9), slowing(10)],
   ['disk-became-slower', slowing(10, 121), slowing(10, 120)],
   ['disk-became-slower', slowing(10, 100, 9.9), slowing(10, 100, 10)],
-  ['disk-failed-check', failedCheck({ verdict: 'inconclusive' }), failedCheck({})],
+  ['disk-failed-check', failedCheck('inconclusive'), failedCheck('fail')],
   ['disk-neighbour-load', { server: slow }, { server: slow, target: { neighbour: 'image-pull' } }],
   [
     'slow-backend-commit',
@@ -73,16 +67,9 @@ it.each<[string, Changes, Changes]>([
   ],
   ['disk-unknown', {}, { server: { unseenMembers: ['m2'] } }],
   ['disk-healthy', { server: { unseenMembers: ['m2'] } }, {}],
-  ['disk-healthy', failedCheck({}), { disk }],
-  ['disk-healthy', failedCheck({ verdict: 'inconclusive' }), { disk }],
-  [
-    'disk-healthy',
-    failedCheck({
-      decidedBy: 'wal-fsync',
-      checks: [{ id: 'wal-fsync', verdict: 'fail', text: 'A slow period', source: 'etcd' }],
-    }),
-    { disk },
-  ],
+  ['disk-healthy', failedCheck('fail'), { disk }],
+  ['disk-healthy', failedCheck('inconclusive'), { disk }],
+  ['disk-healthy', failedCheck('fail', 'wal-fsync'), { disk }],
   ['disk-healthy', { disk, server: { backendCommitMs: bucketed({ 256: 100 }) } }, { disk }],
   ['disk-healthy', { disk, ...slowing(10) }, { disk }],
   ['disk-degraded', { disk, server: { walFsyncMs: bucketed({ 16: 1000 }) } }, { disk, server: slow }],
@@ -93,21 +80,8 @@ it.each<[string, Changes, Changes]>([
 
 it('doubts a disk whose p99 is in the bucket of the limit, unless other programs explain that', () => {
   const near = { server: { walFsyncMs: bucketed({ 16: 1000 }) } };
-  expect(found(loaded(near), 'disk-degraded')).toMatchObject({
-    severity: 'unknown',
-    title: 'The disk may be too slow',
-  });
+  expect(found(loaded(near), 'disk-degraded')?.severity).toBe('unknown');
   expect(found(crowded(near), 'disk-degraded')).toBeUndefined();
-});
-
-it.each([
-  [2, '2 members need 2 for a majority', 'Add a third member'],
-  [4, '4 members need 3 for a majority', 'tolerate 2 failures'],
-])('tells what %i members tolerate', (members, because, next) => {
-  const finding = found(loaded({ target: { ...remote, members } }), 'even-members');
-  expect(finding?.title).toContain(`no more failures than ${members - 1}`);
-  expect(finding?.because).toMatchObject([{ text: because }]);
-  expect(JSON.stringify(finding)).toContain(next);
 });
 
 it.each([

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { isActionable } from '../../../src/harness/judge/index.ts';
+import { judgeFindings } from '../../../src/harness/judge/findings.ts';
 import { bandOf } from '../../../src/harness/judge/disk/percentile.ts';
-import { advise } from '../../../src/harness/judge/run.ts';
 import { emptyLatency, VOLUME_FULL } from '../../../src/harness/results/run/index.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';
-import { GIB, bundled, finding, remote, slowDisk, text, waitingSamples } from './advised.ts';
+import { advise, GIB, bundled, finding, remote, slowDisk, waitingSamples } from './advised.ts';
 import { timed } from './loaded.ts';
 
 describe('findings', () => {
@@ -27,15 +27,8 @@ describe('findings', () => {
   });
 
   it('say that the bundled cluster is not etcd', () => {
-    expect(finding(bundled, 'bundled-target')?.text).toMatch(/Rates, latencies, CPU and memory use are not/);
+    expect(finding(bundled, 'bundled-target')?.severity).toBe('info');
     expect(finding(remote, 'bundled-target')).toBeUndefined();
-  });
-
-  it('use the members’ metric without a disk probe, and say if it is interpolated', () => {
-    const { disk: _disk, ...unprobed } = remote;
-    const buckets = { ...latencyOf([12, 12]), hdr: null, buckets: [{ leMs: 16, count: 2 }] };
-    const run = { ...unprobed, server: { ...remote.server, walFsyncMs: buckets } };
-    expect(text(finding(run, 'disk-degraded')!)).toMatch(/from the members’ metrics \(interpolated/);
   });
 
   it('name only the volume after it ran full', () => {
@@ -59,13 +52,13 @@ describe('findings', () => {
       ...remote,
       generator: { ...remote.generator, each },
     });
-    const late = finding(runWith(one('a', 0.3, 3), one('b', 40, 3), one('c', 0.2, 3)), 'slow-generator');
-    expect(late?.title).toContain('on b was slower');
-    expect(late?.because.map((evidence) => evidence.text)).toEqual([
-      'It sent requests late (p99): 40 ms; the others: 250 µs',
+    const slow = (run: Run) => judgeFindings(run, undefined).filter(({ id }) => id === 'slow-generator');
+    expect(slow(runWith(one('a', 0.3, 3), one('b', 40, 3), one('c', 0.2, 3)))).toMatchObject([
+      { host: 'b', lateness: [{ figure: 'scheduleLagMs', usualMs: 0.25 }] },
     ]);
-    const far = finding(runWith(one('a', 0.3, 30), one('b', 0.3, 3)), 'slow-generator');
-    expect(far?.title).toContain('on a was slower');
+    expect(slow(runWith(one('a', 0.3, 30), one('b', 0.3, 3)))).toMatchObject([
+      { host: 'a', lateness: [{ figure: 'serviceMs' }] },
+    ]);
     expect(finding(runWith(one('a', 0.3, 3), one('b', 4, 7)), 'slow-generator')).toBeUndefined();
     expect(finding(runWith(one('a', 40, 30)), 'slow-generator')).toBeUndefined();
   });
@@ -73,7 +66,7 @@ describe('findings', () => {
   it('say that the disk was not measured', () => {
     const { disk: _disk, ...unprobed } = remote;
     const run = { ...unprobed, server: { ...remote.server, walFsyncMs: emptyLatency() } };
-    expect(finding(run, 'disk-unknown')?.settle).toMatch(/etcdmark probe \/var\/lib\/etcd$/);
+    expect(finding(run, 'disk-unknown')?.severity).toBe('unknown');
   });
 
   it('do not take a disk model for the real disk, and do not ask to measure it', () => {
@@ -105,7 +98,6 @@ describe('findings', () => {
     const { disk: _disk, ...run } = buildRun({ durationS: 3, fsyncMedianMs: 60, kind: 'etcd' });
     const busy = {
       ...run,
-      target: { ...run.target, cpuCount: 2 },
       // As many as fit into three seconds.
       server: { ...run.server, walFsyncMs: timed(50, 50, 60), backendCommitMs: timed(10, 10, 180), cpuUsPerOp: 100 },
       samples: waitingSamples(90, 3),

@@ -12,13 +12,12 @@ import { findCause } from '../../../src/harness/report/wording/diagnosis/documen
 import { adviceForAll } from '../../../src/harness/judge/index.ts';
 import { probeTimeouts } from '../../../src/harness/report/wording/settings.ts';
 import { pasteText, SETTING_FORMATS } from '../../../src/harness/report/wording/settings-text.ts';
-import { advise } from '../../../src/harness/judge/run.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { type Run, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { runbookText, writeRunbook } from '../../../src/harness/runbook/runbooks.ts';
 import { runCli } from '../../support/cli.ts';
 import { timeline } from './diagnosis/support.ts';
-import { GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
+import { advise, GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { describeWithPeers } from '../../support/peers.ts';

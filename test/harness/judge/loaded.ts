@@ -1,14 +1,14 @@
 /** A healthy run and its parts, in round figures that a test can put on either side of a limit. */
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { latencyOfBuckets } from '../../../src/harness/results/run/buckets.ts';
-import type { Latency, MemberSample, Run } from '../../../src/harness/results/run/index.ts';
+import type { Latency, RunSample, Run } from '../../../src/harness/results/run/index.ts';
 import { RUN } from './gate/runs.ts';
 
 /** `count` timings of 1 ms, of which `slow` take `slowMs`. */
 export const timed = (count: number, slow: number, slowMs: number): Latency =>
   latencyOf(Array.from({ length: count }, (_, i) => (i < slow ? slowMs : 1)));
 
-/** etcd's histogram, from the number of syncs in each bucket by its upper bound: 1, 2, 4 … 8,192 ms, or another. */
+/** etcd's histogram, from the number of syncs in each bucket by its upper bound: 1, 2, 4 … 8,192 ms, or another. It has no sum. */
 export function bucketed(counts: Readonly<Record<number, number>>): Latency {
   let count = 0;
   const all = new Set([...Array.from({ length: 14 }, (_, i) => 2 ** i), Infinity, ...Object.keys(counts).map(Number)]);
@@ -18,7 +18,7 @@ export function bucketed(counts: Readonly<Record<number, number>>): Latency {
       leS: ms / 1000,
       count: (count += counts[ms] ?? 0),
     }));
-  return latencyOfBuckets({ bounds, count, sumS: count / 1000 });
+  return latencyOfBuckets({ bounds, count, sumS: 0 });
 }
 
 const ONE = latencyOf([1]);
@@ -27,7 +27,7 @@ const ONE = latencyOf([1]);
 export const exactly = (ms: number): Latency => ({ ...ONE, p50: ms, p90: ms, p99: ms, p999: ms, max: ms, mean: ms });
 
 /** One sample for each second from 1 on, of the percent in which the member ran, and in which it waited for a CPU. */
-export const cpuSamples = (member: string, ...seconds: (readonly [number, number])[]): MemberSample[] =>
+export const cpuSamples = (member: string, ...seconds: (readonly [number, number])[]): RunSample[] =>
   seconds.map(([cpuPercent, cpuDeniedPercent], i) => ({ t: i + 1, member, metrics: { cpuPercent, cpuDeniedPercent } }));
 
 type Parts = 'target' | 'server' | 'total' | 'generator' | 'profile' | 'environment';
@@ -52,11 +52,5 @@ export function loaded(changes: Changes = {}): Run {
   };
 }
 
-/** Other programs take the CPUs: m1 waits for 300 ms of its only second, and runs for 100. */
-export const crowded = (changes: Changes = {}): Run =>
-  loaded({
-    samples: cpuSamples('m1', [10, 30]),
-    ...changes,
-    target: { cpuCount: 2, ...changes.target },
-    server: { cpuUsPerOp: 100, ...changes.server },
-  });
+/** The machine is short of CPU: m1 waits for 300 ms of its only second, and runs for 100. */
+export const crowded = (changes: Changes = {}): Run => loaded({ samples: cpuSamples('m1', [10, 30]), ...changes });

@@ -1,12 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { adviceForAll, DEFAULT_THRESHOLDS } from '../../../src/harness/judge/index.ts';
 import { capacity } from '../../../src/harness/judge/capacity.ts';
-import { advise } from '../../../src/harness/judge/run.ts';
 import { timeouts } from '../../../src/harness/judge/timeouts.ts';
 import type { Facts, Run } from '../../../src/harness/results/run/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
-import { GIB, bundled, remote, rtt, setting, slowDisk, withSettings, waitingSamples } from './advised.ts';
+import { advise, GIB, bundled, remote, rtt, setting, slowDisk, withSettings, waitingSamples } from './advised.ts';
 
 function grounds(run: Run, name: string, facts: Facts = {}): string[] {
   const advice = [...timeouts({ run, facts }), ...capacity({ run, facts })].find(({ id }) => id === name)!;

@@ -1,11 +1,11 @@
 /** The verdict of a run, on both sides of each limit and of each excuse. */
 import { describe, expect, it } from 'vitest';
-import { DISK_METRICS, memberChecks } from '../../../src/harness/judge/disk/members.ts';
-import { judge } from '../../../src/harness/judge/run-reasons.ts';
-import type { Run, RunEvent, Threshold } from '../../../src/harness/results/run/index.ts';
+import { DISK_METRICS, memberChecks } from '../../../src/harness/judge/run/disks.ts';
+import { judgeRun } from '../../../src/harness/judge/run/reasons.ts';
+import type { Run, RunEvent, RunSample, Threshold } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, CLEAN_AUDIT } from '../../support/run-builder.ts';
 import { judged } from './disk/observations.ts';
-import { bucketed, type Changes, cpuSamples, crowded, exactly, loaded } from './loaded.ts';
+import { bucketed, type Changes, cpuSamples, crowded, exactly, loaded, timed } from './loaded.ts';
 
 const disk = buildProbe({ samples: 100 });
 const none = bucketed({});
@@ -19,7 +19,11 @@ const member = (name: string, walFsyncMs = bucketed({ 1: 1000 }), backendCommitM
   walFsyncMs,
   backendCommitMs,
 });
-const verdictOf = (run: Run, metric: string) => judge(run).reasons.find((one) => one.metric === metric)?.verdict;
+const throttled = (percent: number, t = 1): RunSample[] => [
+  { t, member: 'm1', metrics: { cpuDeniedPercent: percent, cpuThrottledPercent: percent } },
+];
+const judge = (run: Run) => judgeRun(run)[0];
+const verdictOf = (run: Run, metric: string) => judgeRun(run).find((one) => one.metric === metric)?.verdict;
 
 it.each<[string, string, Changes]>([
   ['900 of 1,000 requests completed', 'pass', { total: { completed: 900 } }],
@@ -64,6 +68,10 @@ it.each([
 });
 
 describe('a missed limit is excused', () => {
+  const answeredIn = (ms: number, name = 'responseMs'): Changes => ({
+    total: { [name]: exactly(ms) },
+    series: [{ t: 0, completed: {}, errors: 0, skipped: 0, responseMs: exactly(ms) }],
+  });
   const late = { scheduleLagMs: exactly(50), eventLoopDelayP99Ms: 10 };
 
   it.each([
@@ -75,16 +83,16 @@ describe('a missed limit is excused', () => {
     ['responseMs', 460, crowded, 'fail'],
   ])('by no more than the delays of generator and CPU: %s of %i', (name, ms, build, verdict) => {
     const metric = `total.${name}.p99`;
-    const run = build({ ...limit(metric, '<', 100), generator: late, total: { [name]: exactly(ms) } });
+    const run = build({ ...limit(metric, '<', 100), generator: late, ...answeredIn(ms, name) });
     expect(verdictOf(run, metric)).toBe(verdict);
   });
 
   it.each([
     [399, 'inconclusive'],
-    [5000, 'fail'],
+    [400, 'fail'],
   ])('in an assessment, by no more than its members waited for a CPU: %i ms', (ms, verdict) => {
     const metric = 'total.responseMs.p99';
-    const slowed = { total: { responseMs: exactly(ms) }, samples: cpuSamples('m1', [40, 30]) };
+    const slowed = { ...answeredIn(ms), samples: cpuSamples('m1', [40, 30]) };
     expect(verdictOf(loaded({ ...limit(metric, '<', 100), disk, ...slowed }), metric)).toBe(verdict);
   });
 
@@ -92,8 +100,18 @@ describe('a missed limit is excused', () => {
   const shared = { ...lacking, disk, target: { members: 3 } };
   it.each([
     ['by a generator at its limit', 'inconclusive', loaded({ ...lacking, generator: { saturated: true } })],
-    ['by other programs', 'inconclusive', crowded(lacking)],
-    ['not by them on a slow disk', 'fail', crowded({ ...lacking, server: { walFsyncMs: slow } })],
+    ['by waits for a CPU that cost so many', 'inconclusive', loaded({ ...lacking, samples: throttled(45) })],
+    ['not by shorter ones', 'fail', loaded({ ...lacking, samples: throttled(44) })],
+    [
+      'not by those of a running cluster',
+      'fail',
+      loaded({ ...lacking, samples: throttled(45), target: { kind: 'endpoints' } }),
+    ],
+    [
+      'not by them on a slow disk',
+      'fail',
+      loaded({ ...lacking, samples: throttled(45), server: { walFsyncMs: slow } }),
+    ],
     ['by a shared disk that is too slow', 'inconclusive', loaded({ ...shared, server: { walFsyncMs: slow } })],
     ['not by one that is fast enough', 'fail', loaded(shared)],
     ['not by one that stalls', 'fail', loaded({ ...shared, server: { walFsyncMs: bucketed({ 64: 999, 2048: 1 }) } })],
@@ -110,7 +128,7 @@ it.each<[string, string, Changes]>([
   ['three on simulated disks', 'fail', { disk, target: { members: 3, diskModel: 'gp3' } }],
   ['one member', 'fail', { disk }],
 ])('slow syncs of %s: %s', (_, verdict, changes) => {
-  expect(verdictOf(loaded({ ...changes, server: { walFsyncMs: slow } }), DISK_METRICS['wal-fsync'])).toBe(verdict);
+  expect(verdictOf(loaded({ ...changes, server: { walFsyncMs: slow } }), DISK_METRICS['wal-fsync']!)).toBe(verdict);
 });
 
 it.each([
@@ -123,15 +141,21 @@ it.each([
 
 it('names the slowest of the members that fail', () => {
   const members = [32, 128, 64].map((ms) => member(`m${ms}`, bucketed({ [ms]: 1000 })));
-  expect(judge(loaded({ server: { members } })).headline).toContain('of m128');
+  expect(judge(loaded({ server: { members } }))).toMatchObject({ check: { member: 'm128' } });
 });
 
 it.each([
-  [{ 16: 1000 }, 'inside a bucket'],
-  [{ 1: 989, 32: 11 }, 'because 1.1% of the samples are slow'],
-  [{ 1: 989, 16: 10, 32: 1 }, 'because up to 1.1% of the samples are slow'],
-])('says why syncs of %j are undecided', (counts, text) => {
-  expect(judge(loaded({ server: { walFsyncMs: bucketed(counts) } })).headline).toContain(text);
+  [{ 16: 1000 }, { doubt: 'bucket' }],
+  [
+    { 1: 989, 32: 11 },
+    { doubt: 'near-limit', slowShare: 0.011 },
+  ],
+  [
+    { 1: 989, 16: 10, 32: 1 },
+    { doubt: 'near-limit', slowShare: 0.011, bound: 'up to' },
+  ],
+])('says why syncs of %j are undecided', (counts, check) => {
+  expect(judge(loaded({ server: { walFsyncMs: bucketed(counts) } }))).toMatchObject({ verdict: 'inconclusive', check });
 });
 
 describe('a sync of m1 that ended in the fifth second', () => {
@@ -144,15 +168,15 @@ describe('a sync of m1 that ended in the fifth second', () => {
       }),
     ).find(({ id }) => id === 'stall');
   const waited = (percent: number): Changes => ({
-    samples: [3, 4].map((t) => ({ t, member: 'm1', metrics: { cpuDeniedPercent: percent } })),
+    samples: throttled(percent, 4),
   });
 
   it.each<[number, string, string, Changes]>([
     [899, 'alone', 'pass', {}],
     [900, 'alone', 'inconclusive', {}],
     [2000, 'alone', 'fail', {}],
-    [2000, 'with waits for less than half of that', 'fail', waited(49)],
-    [2000, 'with waits for half of that', 'inconclusive', waited(50)],
+    [2000, 'with waits that leave it over the limit', 'fail', waited(12)],
+    [2000, 'with waits that may make up the rest', 'inconclusive', waited(13)],
     [2000, 'after a pause', 'fail', { events: [fault(1.9)] }],
     [2000, 'with a pause at its earliest start', 'pass', { events: [fault(2)] }],
     [2000, 'with a pause at its latest end', 'pass', { events: [fault(5)] }],
@@ -164,21 +188,20 @@ describe('a sync of m1 that ended in the fifth second', () => {
     expect(stall(ms, changes)?.verdict).toBe(verdict);
   });
 
-  it('is worded as certain, or as excused, only if it is', () => {
-    expect([stall(2000), stall(900), stall(2000, waited(50))].map((one) => [one?.text, one?.because])).toEqual([
-      ['Longest stall of m1: over 1.02 s (must be below 900 ms)', undefined],
-      ['Longest stall of m1: over 512 ms (must be below 900 ms)', expect.stringContaining('inside a bucket')],
-      ['Longest stall of m1: over 1.02 s (must be below 900 ms)', 'the member waited for a CPU meanwhile'],
+  it('is certain, or excused, only if it is', () => {
+    expect([stall(2000), stall(900), stall(2000, waited(50))]).toMatchObject([
+      { measured: 1024, bound: 'over', doubt: undefined },
+      { measured: 512, bound: 'over', doubt: 'bucket' },
+      { measured: 1024, bound: 'over', doubt: 'cpu-stall' },
     ]);
   });
 });
 
-it.each([
-  ['an election', { leaderChanges: 1 }],
-  ['a stall at an unknown time', { walFsyncMs: bucketed({ 1: 999, 2048: 1 }) }],
-])('%s fails a run, unless other programs took the CPUs', (_, server) => {
-  const samples = cpuSamples('m1', [1, 2]);
-  const runs = [loaded({ server, samples }), crowded({ server, samples })];
+it.each<[string, NonNullable<Changes['server']>, number, number]>([
+  ['an election', { leaderChanges: 1 }, 89, 90],
+  ['a stall of over 1,024 ms at an unknown time', { walFsyncMs: bucketed({ 1: 999, 2048: 1 }) }, 12, 13],
+])('%s fails a run, unless its member was kept from a CPU for long enough', (_, server, ...percents) => {
+  const runs = percents.map((percent) => loaded({ server, durationS: 600, samples: throttled(percent) }));
   expect(runs.map((run) => judge(run).verdict)).toEqual(['fail', 'inconclusive']);
 });
 
@@ -192,12 +215,6 @@ it.each([
 
 it('passes no probe without samples, and tells the check that failed one', () => {
   expect(judge(loaded({ disk: judged({ walFsyncMs: none }) })).verdict).toBe('inconclusive');
-  const checks = (['stall', 'write-wait'] as const).map((id) => ({
-    id,
-    verdict: 'fail' as const,
-    text: id,
-    source: '',
-  }));
-  const failed = loaded({ disk: { ...disk, verdict: 'fail', checks, decidedBy: 'write-wait' } });
-  expect(judge(failed).headline).toMatch(/makes writes wait too long\. write-wait\. Find what else/);
+  const failed = loaded({ disk: judged({ writeWaitMs: timed(6000, 3000, 400) }) });
+  expect(judge(failed)).toMatchObject({ id: 'probe', metric: 'disk.checks', verdict: 'fail' });
 });

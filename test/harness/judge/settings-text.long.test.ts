@@ -6,12 +6,11 @@ import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
-import { reAdvise } from '../../../src/harness/judge/index.ts';
 import { SETTING_FORMATS, type SettingFormat } from '../../../src/harness/report/wording/settings-text.ts';
 import { serializeRun } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
-import { GIB, remote, rtt, withSettings } from './advised.ts';
+import { advise, GIB, remote, rtt, withSettings } from './advised.ts';
 import { defaultsOf, merged } from './merged-settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'settings-'));
@@ -20,7 +19,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 function stored(rttMs: number): string {
   const run = withSettings(remote, { heartbeatIntervalMs: 100, electionTimeoutMs: 1000, quotaBackendBytes: 2 * GIB });
   const path = join(folder, `${rttMs}.json`);
-  writeFileSync(path, serializeRun(reAdvise(run, { ...rtt(rttMs), expectedDbBytes: 3 * GIB })));
+  writeFileSync(path, serializeRun(advise(run, { ...rtt(rttMs), expectedDbBytes: 3 * GIB })));
   return path;
 }
 

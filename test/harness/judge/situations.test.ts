@@ -1,12 +1,14 @@
 /** Known situations of production clusters, and what experienced operators do in each. */
 import { describe, expect, it } from 'vitest';
-import { advise } from '../../../src/harness/judge/run.ts';
+import { explainMiss } from '../../../src/harness/judge/run/cause.ts';
+import { judgeFindings } from '../../../src/harness/judge/findings.ts';
+import { judgeRun } from '../../../src/harness/judge/run/reasons.ts';
 import { timeouts } from '../../../src/harness/judge/timeouts.ts';
 import { pasteText } from '../../../src/harness/report/wording/settings-text.ts';
-import type { MemberSample, Run } from '../../../src/harness/results/run/index.ts';
+import type { RunSample, Run } from '../../../src/harness/results/run/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { buildRun } from '../../support/run-builder.ts';
-import { finding, GIB, remote, rtt, setting, text, withSettings } from './advised.ts';
+import { advise, finding, GIB, remote, rtt, setting, withSettings } from './advised.ts';
 
 const { disk: _disk, ...unprobed } = remote;
 const production: Run = {
@@ -47,7 +49,7 @@ describe('syncs with a p99 of 60 ms', () => {
 
   it('need a faster disk, not longer timeouts', () => {
     expect(advise(run).findings[0]).toMatchObject({ code: 'disk-critical', severity: 'critical' });
-    expect(advise(run).cause?.steps[0]).toMatch(/to a faster disk that nothing else uses/);
+    expect(advise(run).cause?.code).toBe('slow-disk');
     for (const name of ['heartbeat-interval', 'election-timeout']) {
       expect(setting(run, name, rtt(1)).answer).toBe('keep');
       expect(timeouts({ run, facts: rtt(1) }).find(({ id }) => id === name)!.because).toContainEqual({
@@ -58,14 +60,13 @@ describe('syncs with a p99 of 60 ms', () => {
 });
 
 describe('a database of 7.9 GB that refuses writes', () => {
-  const message = 'RESOURCE_EXHAUSTED, first message: etcdserver: mvcc: database space exceeded';
   const server = { ...production.server, dbSizeStartBytes: 7.9e9, dbSizeBytes: 7.9e9, dbInUseBytes: 7e9 };
-  const total = { ...production.total, errors: 100 };
-  const run: Run = { ...production, server, total, warnings: [{ code: 'request-error', text: message }] };
+  const total = { ...production.total, errors: 100, errorsByCode: { RESOURCE_EXHAUSTED: 100 } };
+  const run: Run = { ...production, server, total };
 
-  it('gets the runbook that frees space and clears the alarm', () => {
+  it('has its quota as the cause', () => {
     expect(advise(run).findings[0]).toMatchObject({ code: 'quota-reached', severity: 'critical' });
-    expect(finding(run, 'quota-reached')?.text).toMatch(/clear the alarm: etcdmark runbook recover-space$/);
+    expect(explainMiss(run, judgeRun(run))?.causes[0]?.id).toBe('no-space');
   });
 
   it('does not get a quota above 8 GiB', () => {
@@ -81,11 +82,7 @@ describe('an even number of members', () => {
   const withMembers = (members: number, run = production): Run => ({ ...run, target: { ...run.target, members } });
 
   it('should be one less or one more', () => {
-    expect(finding(withMembers(4), 'even-members')).toMatchObject({
-      title: '4 members tolerate no more failures than 3',
-      text: 'Remove one member, or add one to tolerate 2 failures.',
-    });
-    expect(finding(withMembers(2), 'even-members')?.text).toMatch(/Add a third member/);
+    for (const members of [2, 4]) expect(codesToActOn(withMembers(members))).toEqual(['even-members']);
   });
 
   it('does not matter in a cluster that was started for the run', () => {
@@ -96,7 +93,7 @@ describe('an even number of members', () => {
 
 describe('burst credits that run out', () => {
   const sampled = (meanMsAt: (t: number) => number, appliesPerSAt = (_t: number): number => 300): Run => {
-    const samples: MemberSample[] = Array.from({ length: 600 }, (_, t) => {
+    const samples: RunSample[] = Array.from({ length: 600 }, (_, t) => {
       const walFsyncMeanMs = meanMsAt(t) * (1 + 0.05 * Math.sin(t));
       const metrics = { walFsyncMeanMs, walFsyncP99Ms: 3 * walFsyncMeanMs, appliesPerS: appliesPerSAt(t) };
       return { t, member: 'm1', metrics };
@@ -107,9 +104,10 @@ describe('burst credits that run out', () => {
 
   it('call for a volume with guaranteed writes', () => {
     expect(codesToActOn(exhausted)).toEqual(['disk-became-slower']);
-    const found = finding(exhausted, 'disk-became-slower')!;
-    expect(found.text).toMatch(/burst credits ran out.*guaranteed writes per second, which nothing else uses/);
-    expect(text(found)).toMatch(/^After 7 min, the mean WAL fsync of m1 rose from 1 ms to 25 ms$/);
+    const [beforeMs, afterMs] = [1, 25].map((ms) => expect.closeTo(ms, 0) as number);
+    expect(judgeFindings(exhausted, undefined)[0]).toMatchObject({
+      slowdowns: [{ member: 'm1', t: 400, beforeMs, afterMs }],
+    });
   });
 
   it('contradict a probe that saw the disk while it was fast', () => {

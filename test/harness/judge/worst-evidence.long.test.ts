@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { hostTree } from '../../../src/harness/host/index.ts';
-import { judgeRun } from '../../../src/harness/judge/index.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { RECIPES } from '../../../src/harness/probe/index.ts';
 import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';
@@ -60,7 +60,7 @@ describe.each([
     useDisk(3);
     vi.mocked(measureLoad).mockImplementation(({ disk }, { strictCommits }) => {
       const run = simulatedRun({ durationS: 10, requestsPerS: 100, troubleAtS: Infinity, members, disk });
-      return Promise.resolve(strictCommits ? judgeRun({ ...run, facts: { isStrict: true } }) : run);
+      return Promise.resolve(strictCommits ? runResult({ ...run, facts: { isStrict: true } }) : run);
     });
     return agreedVerdict([...argv, ...flags, '--output', folder], { withPage });
   };

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { judge } from '../../../src/harness/judge/run-reasons.ts';
+import { judgeRun } from '../../../src/harness/judge/run/reasons.ts';
 import { loadProfile, profileNames, profileText } from '../../../src/harness/runner/index.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { dryRun, profileJsonSchema } from '../../../src/harness/workload/index.ts';
@@ -40,14 +40,13 @@ describe('the shipped profiles', () => {
   };
 
   it.each(profileNames())('%s has thresholds only for what is measured', (name) => {
-    const { reasons } = judge(measured(name));
-    expect(reasons.filter(({ text }) => text.includes('not measured'))).toEqual([]);
+    expect(judgeRun(measured(name)).filter((one) => one.id === 'limit' && one.measured === undefined)).toEqual([]);
   });
 
   it('quota-fill passes only if most writes are refused', () => {
-    expect(judge(measured('quota-fill', { scheduled: 1_000, completed: 400, errors: 600 })).verdict).toBe('pass');
-    expect(judge(measured('quota-fill', { scheduled: 1_000, completed: 1_000, errors: 0 })).verdict).toBe('fail');
-    expect(judge(measured('quota-fill', { scheduled: 1_000, completed: 0, errors: 1_000 })).verdict).toBe('fail');
+    expect(judgeRun(measured('quota-fill', { scheduled: 1_000, completed: 400, errors: 600 }))[0].verdict).toBe('pass');
+    expect(judgeRun(measured('quota-fill', { scheduled: 1_000, completed: 1_000, errors: 0 }))[0].verdict).toBe('fail');
+    expect(judgeRun(measured('quota-fill', { scheduled: 1_000, completed: 0, errors: 1_000 }))[0].verdict).toBe('fail');
   });
 
   /** UPDATE_GOLDEN=1 writes the file again, for example after a new workload model. */

@@ -35,13 +35,14 @@ describe('a disk', () => {
         writers: [1, 10].map((pid) => ({ command: `p${pid}`, pid, bytesPerS: pid * MIB })),
       }),
     });
+  const commits = (underMs: number): Timeline => watch(() => ({ commits: durations(100, underMs) }));
   const longSyncs = (count: number, underMs: number, more: Figures = {}): Timeline =>
     watch(until(count, { syncs: addBuckets([durations(1000, 2), durations(1, underMs)]), ...more }));
 
   it.each<Row>([
     ['MiB/s of others', 'disk', 4, 'disk-neighbour', 5, (mib) => shared(mib)],
     ['MiB/s of others beside 10 of etcd', 'disk', 9, 'disk-neighbour', 10, (mib) => shared(mib, 10)],
-    ['syncs in the bucket of a stall', 'unknown', 2, 'disk', 3, (count) => longSyncs(count, 1024)],
+    ['syncs of 768 ms that make writes wait', 'unknown', 1, 'disk', 2, (count) => longSyncs(count, 1024)],
     [
       'one such sync and late heartbeats',
       'unknown',
@@ -50,7 +51,8 @@ describe('a disk', () => {
       1,
       (late) => longSyncs(1, 1024, { lateHeartbeats: late }),
     ],
-    ['the bucket of commits', 'none', 128, 'disk', 256, (ms) => watch(() => ({ commits: durations(100, ms) }))],
+    ['the bucket of commits', 'none', 64, 'unknown', 128, commits],
+    ['the bucket of commits', 'unknown', 128, 'disk', 256, commits],
   ])(TURNS, turns);
 
   it('names the busiest writer only if it writes more than twice what other disks take', () => {
@@ -81,7 +83,7 @@ describe('the CPU', () => {
     ['answers of a remote member', 'unknown', 100, 'cpu', 101, (ms) => afar(ms)],
     ['the same if the others take 40 ms', 'unknown', 200, 'cpu', 201, (ms) => afar(ms, 40)],
     ['late heartbeats of a slow member', 'none', 5, 'cpu', 6, (late) => crawling(late)],
-    ['the same beside three long syncs', 'none', 6, 'cpu', 7, (late) => crawling(late, durations(3, 256))],
+    ['the same beside three long syncs', 'unknown', 6, 'cpu', 7, (late) => crawling(late, durations(3, 256))],
     ['pressure', 'none', 0.49, 'cpu', 0.5, (share) => busy(share, 100)],
     ['reads under pressure', 'none', 99, 'cpu', 100, (ms) => busy(0.5, ms)],
   ])(TURNS, turns);

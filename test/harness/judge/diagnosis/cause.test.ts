@@ -45,7 +45,7 @@ describe('the cause', () => {
       }),
     );
     expect(answer).toMatchObject({ cause: 'cpu', member: 'etcd-1' });
-    expect([answer.id, answer.measured]).toEqual(['throttled-member', expect.closeTo(0.8)]);
+    expect(answer).toMatchObject({ id: 'cpu-limit', shortage: { share: expect.closeTo(0.8) as number } });
   });
 
   it('is the processor of a member elsewhere if its answers and its syncs are slow', () => {

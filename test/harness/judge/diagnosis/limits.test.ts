@@ -9,7 +9,8 @@ import { runCli } from '../../../support/cli.ts';
 import { checksOf, durations, findCause, MIB, recordings, timeline } from './support.ts';
 
 const FACTS = { atMs: Date.parse('2026-12-17T09:48:00Z'), endpoints: [], kinds: [] };
-const ETCD_DEFAULTS = ['heartbeatDefault', 'electionDefault'];
+/** etcd's defaults, and a limit that follows that of the syncs. */
+const FIXED = ['heartbeatDefault', 'electionDefault', 'writeWait'];
 
 it('replaces the limits that were typed, and keeps the others', () => {
   expect(limitOption.read([])).toEqual(DEFAULT_THRESHOLDS);
@@ -57,13 +58,14 @@ it('knows every limit that the diagnosis and the alerts use', () => {
     findCause(one, limits);
     checksOf(one, { ...FACTS, endpoints }, limits);
   }
-  expect([...used].filter((name) => !ETCD_DEFAULTS.includes(name)).sort()).toEqual([...LIMIT_NAMES].sort());
+  expect([...used].filter((name) => !FIXED.includes(name)).sort()).toEqual([...LIMIT_NAMES].sort());
 });
 
 it('changes the answer of the diagnosis', () => {
   const slow = timeline({ sample: () => ({ syncs: durations(100, 128) }) });
   expect(findCause(slow).cause).toBe('disk');
-  expect(findCause(slow, limitOption.read(['walFsyncDegradedP99=200'])).cause).toBe('none');
+  for (const typed of ['walFsyncDegradedP99=200', 'walFsyncHealthyP99=200'])
+    expect(findCause(slow, limitOption.read([typed])).cause).toBe('none');
 });
 
 it('changes the alerts', async () => {

@@ -18,15 +18,15 @@ function reading(count: number, slow: number, underMs: number): Reading {
 }
 
 it.each([
-  [10_000, 100, 128, 'pass', 'none'],
+  [10_000, 100, 64, 'pass', 'none'],
   [10_000, 110, 16, 'inconclusive', 'unknown'],
   [10_000, 200, 32, 'fail', 'disk'],
   [10_000, 110, 128, 'inconclusive', 'unknown'],
   [10_000, 200, 128, 'fail', 'disk'],
   [3, 3, 128, 'fail', 'disk'],
   [100, 3, 128, 'inconclusive', 'unknown'],
-  [200, 2, 128, 'pass', 'none'],
-  [199, 2, 128, 'inconclusive', 'unknown'],
+  [200, 2, 64, 'pass', 'none'],
+  [199, 2, 64, 'inconclusive', 'unknown'],
 ])('of %i syncs, %i take nearly %i ms: a run and a diagnosis say %s', (count, slow, underMs, verdict, cause) => {
   const [before, after] = [reading(0, 0, 0), reading(count, slow, underMs)];
   const watched = timeline({

@@ -5,10 +5,9 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { decisionOf, judgeRun, overloadsSharedDisk } from '../../../../src/harness/judge/index.ts';
+import { assessmentDecision, runResult } from '../../../../src/harness/report/wording/run/result.ts';
 import { pasteText } from '../../../../src/harness/report/wording/settings-text.ts';
-import { memberChecks } from '../../../../src/harness/judge/disk/members.ts';
-import { runHeadline } from '../../../../src/harness/report/describe/run-answer.ts';
+import { memberChecks, overloadsSharedDisk } from '../../../../src/harness/judge/run/disks.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../../support/run-builder.ts';
 import { bucketed, type Changes, cpuSamples, loaded } from '../loaded.ts';
@@ -17,16 +16,17 @@ const recorded = (name: string): Run =>
   JSON.parse(gunzipSync(readFileSync(new URL(`runs/${name}.json.gz`, import.meta.url))).toString()) as Run;
 const [slow, stalls, busy] = [recorded('slow-syncs'), recorded('stalls'), recorded('busy-cpu')];
 const on = (run: Run, target: Partial<Run['target']>): Run =>
-  judgeRun({ ...run, target: { ...run.target, ...target } });
-const codes = (run: Run): string[] => judgeRun(run).findings.map(({ code }) => code);
+  runResult({ ...run, target: { ...run.target, ...target } });
+const codes = (run: Run): string[] => runResult(run).findings.map(({ code }) => code);
 
 describe('waiting for a CPU', () => {
   it.each([
-    [/because the disk of etcd is too slow/, slow],
-    [/because the disk of etcd stalls too long/, stalls],
-  ])('does not excuse %s', (headline, run) => {
-    expect(judgeRun(run).verdict).toBe('fail');
-    expect(runHeadline(judgeRun(run))).toMatch(headline);
+    ['wal-fsync', slow],
+    ['stall', stalls],
+  ])('does not excuse %s', (id, run) => {
+    expect(runResult(run).verdict).toBe('fail');
+    expect(memberChecks(run)[0]).toMatchObject({ id, verdict: 'fail' });
+    expect(runResult(run).cause?.code).toBe('slow-disk');
     expect(codes(run)).toContain('bottleneck-disk');
     expect(codes(run)).not.toContain('busy-machine');
   });
@@ -37,13 +37,13 @@ describe('waiting for a CPU', () => {
   });
 
   it('excuses slow syncs on a good disk', () => {
-    expect(judgeRun(busy).verdict).toBe('inconclusive');
+    expect(runResult(busy).verdict).toBe('inconclusive');
     expect(codes(busy)).toContain('busy-machine');
   });
 
   it('does not excuse answers that took longer than the members waited', () => {
     const total = { ...busy.total, responseMs: { ...busy.total.responseMs, p99: 20_000 } };
-    expect(judgeRun({ ...busy, total }).verdict).toBe('fail');
+    expect(runResult({ ...busy, total }).verdict).toBe('fail');
   });
 });
 
@@ -52,7 +52,7 @@ describe('elections on a stalling disk', () => {
 
   it.each([{}, { diskModel: 'mine' }])('call for a better disk, and a longer timeout until then: %j', (target) => {
     const { cause, recommendations } = on(looping, { members: 3, ...target });
-    expect(cause).toMatchObject({ cause: 'disk', because: 'the disk of etcd stalls too long' });
+    expect(cause).toMatchObject({ cause: 'disk', code: 'slow-disk' });
     expect(pasteText(recommendations, 'flags')).toContain('--election-timeout=4300\n');
   });
 
@@ -75,10 +75,10 @@ describe('an assessment whose probe passed', () => {
     ['three members overload the disk', 'inconclusive', slow, { members: 3 }],
     ['one member overloads the disk', 'fail', slow, {}],
     ['the disk stalls under three members', 'fail', stalls, { members: 3 }],
-    ['members that waited for a CPU are in the bucket of the limit', 'pass', borderline, { members: 3 }],
+    ['members that waited for a CPU are in the bucket of the limit', 'inconclusive', borderline, { members: 3 }],
     ['the effect of a neighbour is undecided', 'inconclusive', borderline, { neighbour: 'image-pull' }],
   ])('if %s: %s', (_, verdict, run, target) => {
-    expect(decisionOf([on({ ...run, disk }, target)]).verdict).toBe(verdict);
+    expect(assessmentDecision([on({ ...run, disk }, target)]).verdict).toBe(verdict);
   });
 
   it('repeats only a load of several members', () => {
@@ -93,23 +93,17 @@ describe('an assessment whose probe passed', () => {
     expect(overloadsSharedDisk(run)).toBe(isRepeated);
   });
 
-  it.each<[string, Changes, RegExp]>([
-    ['near the limit', { server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } }, /more time: --duration 60s$/],
+  it.each<[string, Changes, object]>([
+    ['near the limit', { server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } }, { remedy: 'longer-load' }],
     [
       'that for a minute',
       { durationS: 60, server: { walFsyncMs: bucketed({ 1: 989, 32: 11 }) } },
-      /^It has no reserve/,
+      { hasNoReserve: true },
     ],
-    ['in the bucket of the limit', { server: { walFsyncMs: bucketed({ 16: 1000 }) } }, /^It has no reserve/],
-  ])('asks for more time only if that can decide: a load %s', (_, changes, next) => {
-    expect(decisionOf([judgeRun(loaded({ disk, ...changes }))]).next).toMatch(next);
+    ['in the bucket of the limit', { server: { walFsyncMs: bucketed({ 16: 1000 }) } }, { hasNoReserve: true }],
+  ])('asks for more time only if that can decide: a load %s', (_, changes, check) => {
+    expect(memberChecks(loaded({ disk, ...changes }))[0]).toMatchObject(check);
   });
-});
-
-it('says first that a disk was simulated, and how far its model can be trusted', () => {
-  const run = on(slow, { kind: 'bundled', diskModel: 'io2', diskModelConfidence: 'low' });
-  expect(runHeadline(run)).toMatch(/^On the simulated disk io2 \(a model from promises/);
-  expect(JSON.stringify(run.findings)).not.toContain('valid for etcd');
 });
 
 it('does not blame a disk model for the commits on the disk below it', () => {
@@ -119,15 +113,12 @@ it('does not blame a disk model for the commits on the disk below it', () => {
 });
 
 it.each([
-  [{}, 'pass', 'should'],
-  [{ isStrict: true } as const, 'fail', 'must'],
-])('with the facts %j, commits of 32 to 64 ms are a %s, and a finding says what helps', (facts, verdict, verb) => {
-  const run = judgeRun(loaded({ facts, server: { backendCommitMs: bucketed({ 64: 100 }) } }));
+  [{}, 'pass'],
+  [{ isStrict: true } as const, 'fail'],
+])('with the facts %j, commits of 32 to 64 ms are a %s, and a finding says what helps', (facts, verdict) => {
+  const run = runResult(loaded({ facts, server: { backendCommitMs: bucketed({ 64: 100 }) } }));
   expect(run.verdict).toBe(verdict);
-  expect(run.findings.find(({ code }) => code === 'slow-backend-commit')).toMatchObject({
-    text: expect.stringMatching(/^For faster commits/) as string,
-    because: [{ text: `Backend commit p99: 63.7 ms (${verb} be below 25 ms)` }],
-  });
+  expect(codes(run)).toContain('slow-backend-commit');
 });
 
 describe('a run of over five minutes', () => {

@@ -26,8 +26,13 @@ it.each([
   [910, 0, ['stall']],
   [1, 1, ['election']],
   [910, 1, ['election', 'stall']],
-])('a sync of %i ms and %i elections: %j', (ms, elections, kinds) => {
-  expect(faultsOfMember('m1', latencyOf([ms]), elections).map(({ kind }) => kind)).toEqual(kinds);
+])('a sync or commit of %i ms and %i elections: %j', (ms, elections, kinds) => {
+  const [slow, quick] = [latencyOf([ms]), latencyOf([1])];
+  for (const calls of [
+    [slow, quick],
+    [quick, slow],
+  ])
+    expect(faultsOfMember('m1', calls, elections).map(({ kind }) => kind)).toEqual(kinds);
 });
 
 const times = (count: number, side: SideFault['side'], kind: SideFault['kind'] = 'unserved'): SideFault[] =>

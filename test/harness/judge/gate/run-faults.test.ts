@@ -87,7 +87,7 @@ it.each<[string, string, Change, Change]>([
 
 it('names the slow member, also if it is no regression', () => {
   const slow: Change = (run) => member(70)(member(1)(run));
-  const missed = { id: 'missed-check', worst: { member: 'm2' }, candidate: [6, 6] };
+  const missed = { id: 'missed-check', worst: { check: { member: 'm2' } }, candidate: [6, 6] };
   expect(inPairs(same, slow).reasons[0]).toMatchObject({ ...missed, verdict: 'fail', baseline: [0, 6] });
   expect(inPairs(slow, slow).reasons[0]).toMatchObject({ ...missed, verdict: 'pass', baseline: [6, 6] });
 });

@@ -1,0 +1,159 @@
+/** A cause was measured, and explains the miss: in runs, in watches and in logs. */
+import { describe, expect, it } from 'vitest';
+import { explainMiss } from '../../../../src/harness/judge/run/cause.ts';
+import { judgeRun } from '../../../../src/harness/judge/run/reasons.ts';
+import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';
+import type { Run } from '../../../../src/harness/results/run/index.ts';
+import { bucketed, type Changes, exactly, loaded } from '../loaded.ts';
+import { event, type Figures, logs, MEMBERS, watch } from './short-watch.ts';
+import { durations, findCause, MIB } from './support.ts';
+
+const QUIET = { walFsyncMeanMs: 1, walFsyncP99Ms: 1, readMs: 1, pingMs: 1, cpuPercent: 10, cpuDeniedPercent: 0 };
+
+/** A second in which one member answers in 400 ms, with a limit of 100 ms. `undefined` takes a figure away. */
+function slowRun(figures: Record<string, number | undefined> = {}, changes: Changes = {}): Run {
+  const known = Object.entries<number | undefined>({ ...QUIET, ...figures }).filter(([, value]) => value !== undefined);
+  const responseMs = exactly(400);
+  return loaded({
+    profile: { thresholds: [{ metric: 'total.responseMs.p99', comparison: '<', value: 100 }] },
+    operations: {},
+    series: [{ t: 0, completed: {}, errors: 0, skipped: 0, responseMs }],
+    samples: [{ t: 1, member: 'm1', metrics: Object.fromEntries(known) as Record<string, number> }],
+    ...changes,
+    total: { responseMs, ...changes.total },
+  });
+}
+
+const causeOf = (run: Run) => explainMiss(run, judgeRun(run))?.causes[0];
+const stolen = (percent: number) => ({
+  cpuDeniedPercent: percent,
+  cpuStoppedPercent: percent,
+  cpuStolenPercent: percent,
+});
+
+describe('steal time', () => {
+  const members = MEMBERS.map((one) => ({ ...one, local: { pid: 7, disks: [] } }));
+
+  it.each([
+    [0.29, 200, 'none'],
+    [0.31, 200, 'cpu'],
+    [0.31, 3, 'none'],
+  ])('of %d in a watch with answers of %d ms: %s', (stolenS, answerMs, cause) => {
+    const found = findCause(watch(() => ({ answerMs, process: { isStopped: false, stolenS } }), { members }));
+    expect(found).toMatchObject(cause === 'cpu' ? { cause, id: 'steal-time', member: 'm1' } : { cause });
+  });
+
+  it.each([
+    [19, 'fail', 'inside-etcd'],
+    [20, 'fail', 'steal-time'],
+    [30, 'fail', 'steal-time'],
+    [31, 'inconclusive', 'steal-time'],
+  ])('of %d percent in a run: %s, %s', (percent, verdict, id) => {
+    const run = slowRun(stolen(percent));
+    expect([judgeRun(run)[0].verdict, causeOf(run)?.id]).toEqual([verdict, id]);
+  });
+});
+
+describe('syncs that fail no check', () => {
+  /** In an hour, so that they keep few writes waiting. */
+  const withSyncs = (count: number, underMs: number, figures: Figures) => {
+    const syncs = addBuckets([durations(100_000, 2), durations(count, underMs)]);
+    return watch((t) => (t === 1 ? { seconds: 3600, syncs, ...figures } : {}));
+  };
+
+  it.each<[number, number, Figures, string]>([
+    [1, 1024, { lateHeartbeats: 1 }, 'long-syncs'],
+    [1, 1024, { leaderChanges: 1 }, 'long-syncs'],
+    [3, 1024, {}, 'doubtful-disk'],
+    [1, 512, { lateHeartbeats: 1 }, 'healthy'],
+    [1, 2048, { leaderChanges: 1 }, 'slow-disk'],
+  ])('%d of under %d ms with %j: %s', (count, ms, figures, id) => {
+    expect(findCause(withSyncs(count, ms, figures)).id).toBe(id);
+  });
+
+  it.each([
+    [198, undefined],
+    [199, 'long-syncs'],
+  ])('one of %d ms in the slow second of a run: %s', (walFsyncLongestOverMs, id) => {
+    expect(causeOf(slowRun({ walFsyncLongestOverMs }, { generator: { eventLoopDelayP99Ms: 2 } }))?.id).toBe(id);
+  });
+});
+
+describe('the time went inside etcd', () => {
+  it('with all that was ruled out', () => {
+    const ruledOut = Object.entries({ wal: 2, network: 0, cpu: 0, generator: 0 });
+    expect(causeOf(slowRun())).toEqual({ id: 'inside-etcd', cause: 'etcd', measured: 398, ruledOut });
+  });
+
+  it.each([
+    [100, 'inside-etcd'],
+    [101, undefined],
+  ])('only if the other places together leave half of it: 100 ms of disk, and a generator %d ms late', (ms, id) => {
+    expect(causeOf(slowRun({ walFsyncLongestOverMs: 99 }, { generator: { scheduleLagMs: exactly(ms) } }))?.id).toBe(id);
+  });
+
+  it.each(['walFsyncMeanMs', 'readMs', 'cpuDeniedPercent'])('not if %s was not measured', (name) => {
+    expect(causeOf(slowRun({ [name]: undefined }))).toBeUndefined();
+  });
+
+  it('not if only errors missed their limit', () => {
+    expect(causeOf(slowRun({}, { profile: { thresholds: [] }, total: { errors: 100 } }))).toBeUndefined();
+  });
+});
+
+it.each([
+  [1000, 200, 'cold-database'],
+  [999, 200, 'inside-etcd'],
+  [1000, 199, 'inside-etcd'],
+])('a run with %d page faults and reads of %d ms: %s', (majorFaultsPerS, rangeLongestOverMs, id) => {
+  expect(causeOf(slowRun({ majorFaultsPerS, rangeLongestOverMs, slowAppliesPerS: 3 }))?.id).toBe(id);
+});
+
+describe('the lists of kube-apiserver', () => {
+  it.each([
+    [100, 0.9, 'apiserver-lists', 'etcd'],
+    [101, 0.9, 'flooding-client', 'clients'],
+    [100, 1, 'flooding-client', 'clients'],
+  ])('in a run that reads %d of 100 MiB with %d lists a second: %s', (mib, ratePerS, id, cause) => {
+    const operations = { list: { ...loaded().total, ratePerS, serviceMs: exactly(300) } };
+    const run = slowRun({ clientSentBytesPerS: mib * MIB }, { operations, server: { dbInUseBytes: 100 * MIB } });
+    expect(causeOf(run)).toMatchObject({ id, cause });
+  });
+
+  it.each([
+    [600, 'none'],
+    [601, 'clients'],
+  ])('in a watch in which %d of 600 MiB are read: %s', (mib, cause) => {
+    const watched = watch((t) => ({ inUseBytes: 600 * MIB, sentBytes: t === 6 ? mib * MIB : 0 }));
+    expect(findCause(watched).cause).toBe(cause);
+  });
+
+  it.each([
+    [[10, 310], false],
+    [[10, 281], false],
+    [[10, 279], true],
+    [[10, 339], false],
+    [[10, 340], true],
+    [[10, 150, 310], true],
+    [[10, 20], true],
+  ])('in a log with large reads at the seconds %j, clients are blamed: %s', (times, isBlamed) => {
+    const reads = times.map((t) => event('large-read', t, { count: 3, ms: 200, bytes: 9 * MIB }));
+    expect(findCause(logs(...reads)).cause === 'clients').toBe(isBlamed);
+  });
+});
+
+describe('a slow disk with one election and a database at 81 % of its quota is the cause', () => {
+  it('of a run', () => {
+    const server = { walFsyncMs: bucketed({ 64: 1000 }), leaderChanges: 1, dbSizeBytes: 81 * MIB };
+    const changes = { server, target: { settings: { quotaBackendBytes: 100 * MIB } } };
+    for (const run of [loaded(changes), slowRun({ walFsyncMeanMs: 50 }, changes)])
+      expect(causeOf(run)).toMatchObject({ id: 'slow-disk', cause: 'disk' });
+  });
+
+  it('of a diagnosis', () => {
+    const figures = { syncs: durations(20, 64), databaseBytes: 81 * MIB, quotaBytes: 100 * MIB };
+    const { causes } = findCause(watch((t) => ({ ...figures, leaderChanges: Number(t === 6) })));
+    expect(causes[0]).toMatchObject({ id: 'slow-disk', cause: 'disk' });
+    expect(causes.map(({ id }) => id)).toContain('near-quota');
+  });
+});
