@@ -42,6 +42,11 @@ export function highestP99Ms(times: FioTimes, samples: number, confidence: numbe
   return p99Bounds(times, samples, confidence)[1];
 }
 
+/** The most that all calls together can have taken beyond `ms` each. Source: x - a <= x² / 4a, for distances from the mean. */
+export function mostMsOver({ meanMs = Infinity, stdDevMs }: FioTimes, samples: number, ms: number): number {
+  return stdDevMs && meanMs < ms ? (samples * stdDevMs ** 2) / (4 * (ms - meanMs)) : Infinity;
+}
+
 /** The confidence interval of the p99. fio stores only some percentiles, so each bound is the next stored one. */
 export function p99Bounds(times: FioTimes, samples: number, confidence: number): [number, number] {
   const { percentiles, minMs = 0, maxMs = Infinity } = times;

@@ -5,7 +5,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { heldUpMs, totalMs } from './bounds.ts';
 import { judgeDisk, thresholdsFor } from './checks.ts';
 import { highestP99Ms, latencyOfTimes, leastMedianMs, leastSamples, p99Bounds, percentileMs } from './fio-times.ts';
-import { FINEST_SAMPLES, type FioTimes, withPercentileAt } from './fio-times.ts';
+import { FINEST_SAMPLES, type FioTimes, mostMsOver, withPercentileAt } from './fio-times.ts';
 import { sureVerdict } from './percentile.ts';
 import type { DiskCheck, Doubt } from './shapes.ts';
 import type { Window } from './windows.ts';
@@ -66,8 +66,8 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   const [times, thresholds] = [writesWaited ? writes : syncs, thresholdsFor(budget.p99Ms, budget.source)];
   const windows: Window[] = [
     { walFsyncMs: countable(times, isExcerpt ? FINEST_SAMPLES : samples, budget.p99Ms), doubts },
-    ...(isExcerpt ? [] : [writeWait(times, samples, job, thresholds.writeWait.value)]),
     ...(longestMs === 0 ? [] : [{ longestMs: [longestMs, longestMs] as const }]),
+    ...(isExcerpt ? [] : [writeWait(times, samples, job, thresholds.writeWait.value)]),
   ];
   const limits = { thresholds, confidence: isExcerpt ? 0 : confidence, isForecast: true };
   const checks = windows.flatMap((window) => judgeDisk([window], limits));
@@ -83,7 +83,9 @@ function writeWait(times: FioTimes, samples: number, { durationMs = 0 }: FioJob,
   // fio syncs without a pause.
   const spanMs = Math.max(durationMs, totalMs(syncs)[0]);
   const [atLeastMs, atMostMs] = heldUpMs(syncs, limitMs, spanMs);
-  return { heldUp: { atLeastMs, atMostMs, spanS: spanMs / 1000 } };
+  // A write waits for two syncs.
+  const byDeviationMs = Math.max(atLeastMs, 2 * mostMsOver(times, samples, limitMs / 2));
+  return { heldUp: { atLeastMs, atMostMs: Math.min(atMostMs, byDeviationMs), spanS: spanMs / 1000 } };
 }
 
 /** Without a p99, the minimum stands for it. */

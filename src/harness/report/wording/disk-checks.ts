@@ -193,9 +193,11 @@ export function checkText(check: DiskCheck): string {
   return check.verdict === 'pass' ? 'Nothing shows that syncs are ignored' : 'Synced data may not be durable';
 }
 
-function because({ doubt, outside, slowShare, bound, measured }: DiskCheck): string | undefined {
+function because(check: DiskCheck): string | undefined {
+  const { doubt, outside, slowShare, bound, measured } = check;
   if (outside?.shortage) return shortageWords(outside.shortage).detail;
   if (outside?.members) return sharedDiskText(outside.members);
+  if (doubt === 'bucket' && isShareOfTime(check)) return 'a histogram does not show how long writes waited';
   // The p99 itself can be far from its limit.
   if (doubt === 'near-limit' && slowShare !== undefined && measured !== undefined)
     return `${bound ? `${bound} ` : ''}${formatShare(slowShare)} of the samples are slow, too close to the 1% allowed`;

@@ -36,7 +36,7 @@ export function fioResults(
       verdict,
       checks,
       ...definedOf({
-        decidedBy: verdict === 'pass' || id === 'wal-fsync' ? undefined : id,
+        decidedBy: verdict === 'pass' ? undefined : id,
         next: verdict === 'pass' ? untestedText('/var/lib/etcd') : next,
       }),
       band: bandOf(p99Of(shown)),

@@ -339,7 +339,7 @@ export const ProbeSchema = storedObject({
   checks: z.array(CheckSchema).optional(),
   /** Added when a probe of a release before 1.0 is read: its checks in today's shape. */
   upgradedChecks: z.array(CheckSchema).optional(),
-  /** The id of the check that decided against a pass; absent if the p99 decided. */
+  /** The id of the check that decided against a pass. If it is absent, the p99 decided. */
   decidedBy: z.string().optional(),
   /** What to do now. */
   next: z.string().optional(),

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type FioJob, judgeFioJobs } from '../../../../src/harness/judge/disk/fio.ts';
+import type { FioJob } from '../../../../src/harness/judge/disk/fio.ts';
+import { fioResults } from '../../../../src/harness/report/wording/fio.ts';
 
 interface Changes {
   readonly samples?: number | undefined;
@@ -25,7 +26,7 @@ const job = (changes: Partial<FioJob>): FioJob => ({
   ...changes,
 });
 const judged = (...jobs: Partial<FioJob>[]) =>
-  judgeFioJobs(jobs.map(job), 'f', { name: 'etcd', p99Ms: 10, source: 'etcd' });
+  fioResults(jobs.map(job), 'f', { name: 'etcd', p99Ms: 10, source: 'etcd' });
 const good = (changes: Changes = {}): Partial<FioJob> => syncs(3, 4, 5, changes);
 
 it.each<[string, string, string[], Partial<FioJob>]>([
@@ -43,7 +44,8 @@ it.each<[string, string, string[], Partial<FioJob>]>([
   ['no count', 'inconclusive', ['fio-no-count'], good({ samples: undefined })],
   ['a median of 10 µs', 'pass', [], good({ p50Ms: 0.01 })],
   ['a median of 9 µs', 'inconclusive', ['fio-in-memory'], good({ p50Ms: 0.009 })],
-  ['a sync of 899 ms', 'pass', ['fio-stall'], good({ maxMs: 899 })],
+  ['a sync of 899 ms', 'pass', ['fio-stall'], { ...good({ maxMs: 899 }), durationMs: 1_000_000 }],
+  ['that sync in a short time', 'inconclusive', ['fio-stall'], good({ maxMs: 899 })],
   ['a sync of 900 ms', 'fail', ['fio-stall'], good({ maxMs: 900 })],
   ['an error', 'inconclusive', ['fio-failed'], { ...good(), error: 28 }],
   ['an error and slow syncs', 'fail', [], { ...syncs(10, 20, 30), error: 28 }],
@@ -52,12 +54,30 @@ it.each<[string, string, string[], Partial<FioJob>]>([
   expect([probe!.verdict, probe!.warnings.map(({ code }) => code)]).toEqual([verdict, [...codes, 'from-fio']]);
 });
 
+// fio has no percentile among the five slowest of these syncs.
+it.each([
+  ['one', 0.6, 'pass'],
+  ['five', 1.3, 'inconclusive'],
+  ['an unknown number of', undefined, 'inconclusive'],
+])('tells %s syncs of 120 ms in 23 s by the standard deviation %s: %s', (_, stdDevMs, verdict) => {
+  const percentiles = [50, 99, 99.99].map((level, i) => ({ level, ms: [0.5, 1, 2][i]! }));
+  const [probe] = judged({ samples: 45_000, syncs: { minMs: 0.1, meanMs: 0.5, maxMs: 120, stdDevMs, percentiles } });
+  expect([probe!.verdict, probe!.checks!.find(({ id }) => id === 'write-wait')!.verdict]).toEqual([verdict, verdict]);
+});
+
+it.each([
+  ['wal-fsync', syncs(10, 20, 30, { maxMs: 5000 })],
+  ['stall', good({ maxMs: 20_000 })],
+])('lets %s decide before the checks that fail with it', (decidedBy, one) => {
+  expect(judged(one)).toMatchObject([{ verdict: 'fail', decidedBy }]);
+});
+
 describe('of several jobs', () => {
   it('one without syncs is not judged, but its error counts for the others', () => {
     expect(judged({}, good())).toMatchObject([{ path: 'f, job 2 (a)', verdict: 'pass' }]);
     const [probe] = judged({ error: 28 }, good());
     expect(probe!.verdict).toBe('inconclusive');
-    expect(probe!.warnings[0]!.text).toContain('no space left');
+    expect(probe!.checks![0]!.doubt).toBe('fio-failed');
   });
 
   it('one with syncs keeps its error to itself', () => {
@@ -81,5 +101,4 @@ it.each([
 ])('a p99 of %i and a p99.5 of %i ms imply at least %i syncs', (p99, p995, samples) => {
   const [probe] = judged(syncs(3, p99, p995, { samples: undefined }));
   expect(probe!.fio?.samples).toBe(samples);
-  expect(probe!.warnings.at(-1)!.text).toContain('lower bound');
 });
