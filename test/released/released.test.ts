@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { judgeRun } from '../../src/harness/judge/index.ts';
+import { runResult } from '../../src/harness/report/wording/run/result.ts';
 import { answered } from '../../src/harness/report/index.ts';
 import type { MeasuredRun, Run } from '../../src/harness/results/run/index.ts';
 import { readResult } from '../../src/harness/store/read-result.ts';
@@ -64,7 +64,7 @@ describe.each(readdirSync(RELEASES))('release %s', (release) => {
   it('has runs whose figures are judged with every field of then', async () => {
     const files = ['run', 'assess'].flatMap((folder) => filesIn(at(folder), '.json'));
     const runs = (await Promise.all(files.map(readResult))) as Run[];
-    const judged = runs.map((run) => answered(judgeRun(unjudged(run))));
+    const judged = runs.map((run) => answered(runResult(unjudged(run))));
     expect(lostFields(files.map(readJson), judged)).toEqual([]);
   });
 

@@ -3,14 +3,15 @@
   <testsuite name="etcdmark disk" tests="1" failures="0" skipped="0" errors="0">
     <testcase classname="etcdmark.disk" name="disk.walFsyncMs.p99" time="0"/>
   </testsuite>
-  <testsuite name="etcdmark kubectl-apply-storm" tests="5" failures="0" skipped="0" errors="0" time="12.000" timestamp="2026-03-14T09:26:53">
+  <testsuite name="etcdmark kubectl-apply-storm" tests="6" failures="0" skipped="0" errors="0" time="12.000" timestamp="2026-03-14T09:26:53">
     <testcase classname="etcdmark.kubectl-apply-storm" name="total.completedShare" time="0"/>
     <testcase classname="etcdmark.kubectl-apply-storm" name="total.errorShare" time="0"/>
     <testcase classname="etcdmark.kubectl-apply-storm" name="server.walFsyncMs.max" time="0"/>
     <testcase classname="etcdmark.kubectl-apply-storm" name="server.walFsyncMs.p99" time="0"/>
     <testcase classname="etcdmark.kubectl-apply-storm" name="server.backendCommitMs.p99" time="0"/>
+    <testcase classname="etcdmark.kubectl-apply-storm" name="server.writeWaitMs.p99" time="0"/>
   </testsuite>
-  <testsuite name="etcdmark ci-200-jobs" tests="6" failures="3" skipped="0" errors="0" time="12.000" timestamp="2026-03-14T09:26:53">
+  <testsuite name="etcdmark ci-200-jobs" tests="7" failures="3" skipped="1" errors="0" time="12.000" timestamp="2026-03-14T09:26:53">
     <testcase classname="etcdmark.ci-200-jobs" name="server.walFsyncMs.p99" time="0">
       <failure message="WAL fsync p99: 118 ms (must be below 10 ms). Use a faster disk."/>
     </testcase>
@@ -19,6 +20,9 @@
     </testcase>
     <testcase classname="etcdmark.ci-200-jobs" name="server.leaderChanges" time="0">
       <failure message="The cluster had 1 unplanned leader election."/>
+    </testcase>
+    <testcase classname="etcdmark.ci-200-jobs" name="server.writeWaitMs.p99" time="0">
+      <skipped message="Write wait over 150 ms: up to 18% of the time (must be at most 1%). That is inconclusive, because a histogram does not show how long writes waited. It has no reserve for this load. Find what else uses the disk or its host, or use another disk."/>
     </testcase>
     <testcase classname="etcdmark.ci-200-jobs" name="total.completedShare" time="0"/>
     <testcase classname="etcdmark.ci-200-jobs" name="total.errorShare" time="0"/>

@@ -7,7 +7,7 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { serializeModel } from '../../../src/common/disk-models/index.ts';
 import { plannedNeeds } from '../../../src/harness/capacity/index.ts';
 import { plan as planOf, probe as probeOf, render } from '../../../src/harness/index.ts';
-import { judgeProbe } from '../../../src/harness/judge/index.ts';
+import { probeResult } from '../../../src/harness/report/wording/probe.ts';
 import { modelFromProbe } from '../../../src/harness/probe/index.ts';
 import { assertOwnMount } from '../../../src/harness/probe/own-mount.ts';
 import { plannedChains } from '../../../src/harness/probe/recipes/planned-load.ts';
@@ -56,7 +56,7 @@ function probed(
   };
   const facts = { ...OBSERVED.facts, mount: { filesystem: 'ext4', options: mountOptions } };
   const duration = { givenS: 60, flag: '--duration' };
-  return judgeProbe({ document, observations: { ...OBSERVED, facts, cpuWaitShare }, windows: [document], duration });
+  return probeResult({ document, observations: { ...OBSERVED, facts, cpuWaitShare }, windows: [document], duration });
 }
 
 describe.each([

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { usualObjects } from '../../../src/harness/capacity/cluster.ts';
 import { readValue } from '../../../src/harness/capacity/estimate.ts';
 import { capacityFacts, objectsOf, type Plan } from '../../../src/harness/capacity/index.ts';
-import { reAdvise } from '../../../src/harness/judge/index.ts';
+import { advised } from '../../../src/harness/report/wording/run/result.ts';
 import { serializeRun, type Run } from '../../../src/harness/results/run/index.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
 import { runCli } from '../../support/cli.ts';
@@ -73,7 +73,7 @@ it('by --profile, by its run, and in the advice of that run', async () => {
     fc.asyncProperty(sizes, async (size) => {
       const direct = await planned('--profile=steady-state', ...flagsOf(size));
       const own = runOf('mine', 'etcdmark run mine.yaml');
-      const run = reAdvise(own, capacityFacts(own, objectsOf(loadProfile('steady-state', size), {})));
+      const run = advised(own, capacityFacts(own, objectsOf(loadProfile('steady-state', size), {})));
       const earlier = runOf('steady-state', `etcdmark run steady-state ${flagsOf(size).join(' ')}`);
       for (const one of [run, earlier]) {
         const plan = await planned('--run', save('run.json', serializeRun(one)));

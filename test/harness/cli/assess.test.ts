@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { exitCodeOf } from '../../../src/harness/cli/command.ts';
-import { decisionOf, judgeRun } from '../../../src/harness/judge/index.ts';
+import { assessmentDecision, runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { roomFor } from '../../../src/harness/judge/disk/volume.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
 import type { Run, Verdict } from '../../../src/harness/results/run/index.ts';
@@ -30,7 +30,7 @@ it.each([
   const runs = (['pass', load] as const).map((verdict) =>
     buildRun({ durationS: 2, changes: { disk: probe, ...LOADS[verdict] } }),
   );
-  expect(exitCodeOf(decisionOf(runs).verdict, false)).toBe(exitCode);
+  expect(exitCodeOf(assessmentDecision(runs).verdict, false)).toBe(exitCode);
 });
 
 it.each([
@@ -40,7 +40,9 @@ it.each([
   const run = buildRun({ durationS: 2, changes: { disk: buildProbe() } });
   const samples = [1, 2].map((t) => ({ t, member: 'm1', metrics: { cpuPercent } }));
   const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 0.001 } as const];
-  expect(decisionOf([judgeRun({ ...run, samples, profile: { ...run.profile, thresholds } })]).verdict).toBe(verdict);
+  expect(assessmentDecision([runResult({ ...run, samples, profile: { ...run.profile, thresholds } })]).verdict).toBe(
+    verdict,
+  );
 });
 
 it('starts as many members as the CPUs allow, warms them up, and exits with the code of the verdict that it prints', async () => {

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
 import { plannedNeeds } from '../../../src/harness/capacity/index.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
-import { judgeRun } from '../../../src/harness/judge/index.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
@@ -41,7 +41,7 @@ function useMember(member: SimulatedMember, failingLoad?: string): void {
     const run = simulatedRun({ durationS: 10, requestsPerS: 100, troubleAtS: Infinity, members: [member], disk });
     const startedAt = new Date(Date.parse(run.startedAt) + 60_000 * LOADS.indexOf(name)).toISOString();
     const target = { ...run.target, kind: 'etcd' as const };
-    return Promise.resolve(judgeRun({ ...run, startedAt, target, profile: { ...run.profile, name } }));
+    return Promise.resolve(runResult({ ...run, startedAt, target, profile: { ...run.profile, name } }));
   });
 }
 
@@ -114,9 +114,16 @@ describe('the members of an assessment', () => {
     expect(text).toMatch(/^✗ etcd on \S+ misses a limit .* ✗ WAL fsync p99 of a: 15.9 ms .* Use a faster disk\./);
   });
 
-  it('settle a probe near its limit, and nothing asks for a longer one', async () => {
+  it('do not settle a probe that is just over its limit', async () => {
     let syncs = 0;
     useDisk({ wal: () => (++syncs % 95 === 0 ? 12 : 1) });
+    const { exitCode, text } = await said('assess', '--probe-duration=60s');
+    expect([exitCode, text]).toEqual([3, expect.stringMatching(/^\? .*probe for longer/)]);
+  });
+
+  it('settle a probe just within its limit, and nothing asks for a longer one', async () => {
+    let syncs = 0;
+    useDisk({ wal: () => (++syncs % 105 === 0 ? 12 : 1) });
     const { exitCode, text } = await said('assess', '--probe-duration=60s');
     expect(exitCode).toBe(0);
     expect(text).toMatch(/^✓ \S+ is good for etcd .* The probe was inconclusive, but the members met every limit/);

@@ -6,9 +6,9 @@ import { describe, expect, it } from 'vitest';
 import { withOptions } from '../../../src/common/base/shell.ts';
 import { parseOptions } from '../../../src/harness/cli/command-line.ts';
 import { COMMANDS } from '../../../src/harness/cli/program.ts';
-import { nextStep, STEPS } from '../../../src/harness/judge/next-steps.ts';
+import { nextStep, STEPS } from '../../../src/harness/report/wording/run/next-steps.ts';
 import { renderText } from '../../../src/harness/report/index.ts';
-import { judgeRun } from '../../../src/harness/judge/index.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { commandText, type TaskContext } from '../../../src/harness/tasks/context.ts';
 import { loadOf, type RunArguments } from '../../../src/harness/tasks/run.ts';
 import { runCli } from '../../support/cli.ts';
@@ -47,7 +47,7 @@ describe('a step that repeats the load', () => {
     const command = `etcdmark run event-flood --endpoints ${'member:2379,'.repeat(9)}last:2379 --cacert ca.pem`;
     const run = buildRun({ durationS: 2, kind: 'endpoints' });
     const steadyState = { reached: false, fromS: null, text: 'It kept changing.' };
-    expect(renderText(judgeRun({ ...run, command, steadyState }), { width: 60 })).toContain(
+    expect(renderText(runResult({ ...run, command, steadyState }), { width: 60 })).toContain(
       `${command} --duration 60s\n`,
     );
   });

@@ -104,10 +104,10 @@ it('runs with other TLS, links or backup are not comparable', () => {
   const times = { restoreS: 1, startS: 1, compactS: 1, defragmentS: 1, defragmentedBytes: 1, listedObjects: 1 };
   const snapshot = { sizeBytes: 1024, revision: 7, hash: 'ab', ...times };
   const other = { ...run, target: { ...run.target, tls: true, links: { rttMs: 40 }, snapshot } };
-  expect(loadDifferences(run, other)).toEqual([
-    'The runs differ in the use of TLS: none and TLS.',
-    'The runs differ in the round trip of the links: none and 40 ms.',
-    'The runs differ in the backup: none and 1 KiB at revision 7 (hash ab).',
+  expect(loadDifferences(run, other)).toMatchObject([
+    { condition: 'use of TLS', values: [false, true] },
+    { condition: 'round trip of the links', values: [null, 40] },
+    { condition: 'backup', values: [null, { sizeBytes: 1024, revision: 7, hash: 'ab' }] },
   ]);
   const again = { ...other, target: { ...other.target, snapshot: { ...snapshot, startS: 2 } } };
   expect(loadDifferences(other, again)).toEqual([]);

@@ -12,7 +12,7 @@ import { realClock } from '../../../src/common/platform/clock.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
 import { connectControl } from '../../../src/harness/cluster/control/index.ts';
 import { fullVolumeError } from '../../../src/harness/cluster/spawned.ts';
-import { judge } from '../../../src/harness/judge/run-reasons.ts';
+import { runHeadline } from '../../../src/harness/report/describe/run-answer.ts';
 import { parseRun } from '../../../src/harness/results/run/index.ts';
 import { runCli, TextStream } from '../../support/cli.ts';
 import { describeWithPeers } from '../../support/peers.ts';
@@ -177,7 +177,7 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     const [stored] = readdirSync(output);
     const run = parseRun(readFileSync(join(output, stored!, 'run.json'), 'utf8'), 'run.json');
     expect(run.verdict).toBe('inconclusive');
-    expect(judge(run).headline).toMatch(/^This load says nothing about the target, because the volume ran full/);
+    expect(runHeadline(run)).toMatch(/^This load says nothing about the target, because the volume ran full/);
     expect(readdirSync(volume.path)).toEqual(['filler']);
   });
 });

@@ -1,5 +1,5 @@
 /** Runs to be advised on, and what advice says of them. */
-import { advise } from '../../../src/harness/judge/run.ts';
+import { advised, runResult } from '../../../src/harness/report/wording/run/result.ts';
 import type { Facts, Finding, Recommendation, Run } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 
@@ -7,6 +7,8 @@ export const GIB = 1_073_741_824;
 export const bundled = buildRun({ durationS: 3 });
 export const slowDisk = buildProbe({ medianMs: 60, samples: 500 });
 export const remote = buildRun({ durationS: 3, kind: 'endpoints' });
+
+export const advise = (run: Run, facts?: Facts): Run => advised(runResult(run), facts);
 
 export function setting(run: Run, name: string, facts: Facts = {}): Recommendation {
   const found = advise(run, facts).recommendations.find((one) => one.setting === name);
@@ -18,8 +20,6 @@ export function finding(run: Run, code: string, facts: Facts = {}): Finding | un
   return advise(run, facts).findings.find((one) => one.code === code);
 }
 
-export const text = (one: { because: readonly { text: string }[] }): string =>
-  one.because.map((each) => each.text).join('\n');
 export const withSettings = (run: Run, settings: Run['target']['settings']): Run => ({
   ...run,
   target: { ...run.target, settings },

@@ -73,7 +73,7 @@ describe('a compaction', () => {
 
   it('stands for as many slow commits as a whole one, although the probe ends during it', async () => {
     const [whole, cut] = [await probe({ iops: 3000 }), await probe({ iops: 3000 }, { durationS: 10 })];
-    const slowOf = ({ compaction }: Probe) => slowCount(compaction!.backendCommitMs, 25).surely / compaction!.count;
+    const slowOf = ({ compaction }: Probe) => slowCount(compaction!.backendCommitMs, 25)[0] / compaction!.count;
     expect(cut.compaction!.count).toBeLessThan(0.8);
     expect(Math.abs(slowOf(cut) / slowOf(whole) - 1)).toBeLessThan(0.1);
   });

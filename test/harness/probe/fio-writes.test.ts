@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { judgeFioJobs } from '../../../src/harness/judge/disk/fio.ts';
+import { fioResults } from '../../../src/harness/report/wording/fio.ts';
 import { parseFioOutput } from '../../../src/harness/probe/index.ts';
 import { faultOf, type Probe } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
@@ -12,7 +12,7 @@ const read = (name: string): string => readFileSync(pathOf(name), 'utf8');
 const JSON_PART = /^\{[^]*^\}/m;
 
 function judged(text: string, p99Ms = 10): Probe {
-  const [probe, other] = judgeFioJobs(parseFioOutput(text, 'f'), 'f', { name: 'etcd', p99Ms, source: 'etcd' });
+  const [probe, other] = fioResults(parseFioOutput(text, 'f'), 'f', { name: 'etcd', p99Ms, source: 'etcd' });
   expect([other, faultOf(probe!)]).toEqual([undefined, undefined]);
   return probe!;
 }
@@ -41,8 +41,16 @@ describe.each([
     expect(judged(part(read(`real-${name}.txt`)), 400).verdict).toBe('pass');
   });
 
-  it.each(['healthy', 'healthy-direct'])('%s passes', (name) => {
-    expect(judged(part(read(`real-${name}.txt`))).verdict).toBe('pass');
+  it('healthy-direct passes', () => {
+    expect(judged(part(read('real-healthy-direct.txt'))).verdict).toBe('pass');
+  });
+
+  it('healthy has a good p99, but three syncs of over 200 ms in its three seconds', () => {
+    expect(judged(part(read('real-healthy.txt'))).checks).toMatchObject([
+      { id: 'write-wait', verdict: 'fail' },
+      { id: 'wal-fsync', verdict: 'pass' },
+      { id: 'stall', verdict: 'pass', isWarning: true },
+    ]);
   });
 
   it.each(['sync', 'dsync', 'aio', 'lat'])('%s does not pass with the time of its writes', (name) => {

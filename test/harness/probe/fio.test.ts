@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { serializeProbe } from '../../../src/harness/results/run/index.ts';
 import { compareWithFio, findRecipe, fioText, parseFioOutput, WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
 import { comparedFigures, parseFio, runFio } from '../../../src/harness/probe/fio.ts';
-import { judgeFioJobs } from '../../../src/harness/judge/disk/fio.ts';
+import { fioResults } from '../../../src/harness/report/wording/fio.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
@@ -19,7 +19,7 @@ function fio(n: number, percentilesUs: Record<string, number>): string {
   return `fio: a warning\n${JSON.stringify({ 'fio version': 'fio-3.33', jobs: [{ jobname: 'wal', sync }] })}`;
 }
 
-const judged = (text: string) => judgeFioJobs(parseFioOutput(text, 'f'), 'f', WAL_BUDGETS.etcd)[0]!;
+const judged = (text: string) => fioResults(parseFioOutput(text, 'f'), 'f', WAL_BUDGETS.etcd)[0]!;
 
 const FAST = {
   '50.000000': 150,

@@ -6,14 +6,14 @@ import { execa } from 'execa';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
-import { judgeFioJobs } from '../../../src/harness/judge/disk/fio.ts';
+import { fioResults } from '../../../src/harness/report/wording/fio.ts';
 import { parseFioOutput, WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
 import { serializeProbe, worstVerdict, type Probe } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 
 const pathOf = (name: string): string => join(import.meta.dirname, '../../golden/fio', `fio-${name}`);
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8');
-const judged = (text: string): Probe[] => judgeFioJobs(parseFioOutput(text, 'out.txt'), 'out.txt', WAL_BUDGETS.etcd);
+const judged = (text: string): Probe[] => fioResults(parseFioOutput(text, 'out.txt'), 'out.txt', WAL_BUDGETS.etcd);
 const verdicts = (text: string): string[] => judged(text).map(({ verdict }) => verdict);
 
 it.each([
@@ -21,11 +21,11 @@ it.each([
   ['in-memory.json', 3, /no disk syncs so fast/],
   ['job-failed.json', 3, /error 28 \(no space left\)/],
   ['near-limit.json', 3, /too close to .* 9.2 ms/],
-  ['3.7.json', 0, /is good for etcd.* 5.41 ms/],
+  ['3.7.json', 0, /passes fio’s test.* 5.41 ms/],
   ['etcd-perf.txt', 0, /5.41 ms.*fio ran for 22 s/],
   ['etcd-perf-verdict.txt', 99, /too slow.* 48.5 ms/],
-  ['with-a-sentence.txt', 0, /is good for etcd.* 1.09 ms/],
-  ['quoted-again.txt', 0, /is good for etcd.* 1.09 ms/],
+  ['with-a-sentence.txt', 0, /passes fio’s test.* 1.09 ms/],
+  ['quoted-again.txt', 0, /passes fio’s test.* 1.09 ms/],
   ['text-msec.txt', 99, /p99 43 ms.*2.05 s/],
   ['text-block-only.txt', 3, /number of samples is unknown.*2.38 ms limit 10 ms/],
 ])('judges %s', async (name, code, words) => {
@@ -75,7 +75,7 @@ it.each([
 it('reads standard input', async () => {
   const argv = [fileURLToPath(compiledEntry('main.js')), 'probe', '--from-fio', '-'];
   const { stdout } = await execa(process.execPath, argv, { input: read('3.7.json') });
-  expect(stdout).toContain('standard input is good for etcd');
+  expect(stdout).toContain('standard input passes fio’s test');
 });
 
 it('reads the same from the text and the JSON of one job', () => {

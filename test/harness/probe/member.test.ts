@@ -92,7 +92,7 @@ describe('the default probe', () => {
   it('does not excuse a stall with a busy CPU', async () => {
     let waitedMs = 0;
     const result = await probe({ ...disk(stalling(2500, 15)), cpuWaitMs: () => (waitedMs += 4000) });
-    expect(result.warnings.map(({ code }) => code)).toContain('cpu-wait');
+    expect(result.warnings.map(({ code }) => code)).toContain('some-cpu-wait');
     expect(result.verdict).toBe('fail');
   });
 
@@ -110,9 +110,10 @@ describe('the default probe', () => {
   });
 
   it.each([
-    [10, 'Use a disk with faster syncs'],
-    [3000, 'Before you replace the disk, probe it from a machine with dedicated CPUs.'],
-  ])('fails slow syncs while the host steals %d ticks, and advises: %s', async (ticks, advice) => {
+    [10, 'fail', 'Use a disk with faster syncs'],
+    [300, 'fail', 'Use a disk with faster syncs'],
+    [3000, 'inconclusive', 'Test it on a machine with dedicated CPUs.'],
+  ])('judges slow syncs while the host steals %d ticks: %s, and advises: %s', async (ticks, expected, advice) => {
     let stolen = 0;
     const text = (file: string) =>
       file === '/proc/stat' ? `cpu0 1 1 1 1 1 1 1 ${(stolen += ticks)} 0 0\n` : undefined;
@@ -122,7 +123,7 @@ describe('the default probe', () => {
       { tree: { ...recordedTree({ files: {}, links: {} }), text } },
     );
     const { verdict, notes, next } = probeSummary(result);
-    expect(verdict).toBe('fail');
+    expect(verdict).toBe(expected);
     expect(next[0]).toContain(advice);
     expect(notes.some((note) => note.text.includes('(steal time)'))).toBe(ticks > 10);
   });

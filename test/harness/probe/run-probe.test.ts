@@ -69,7 +69,7 @@ describe('a probe', () => {
   it('has a summary of one line', async () => {
     const line = probeVerdictLine(await probe({ recipe: 'fio-8000' }));
     expect(line).toMatch(
-      /^PASS {2}\S+: Yes\. 99% of synced writes take under 1 ms; etcd allows 10 ms\. Watched for 60 s, [^.]+\. WAL fsync p99 1 ms \(95% confidence interval 1 ms to 1 ms, [\d,]+ samples\)/,
+      /^PASS {2}\S+: It passes fio’s test\. 99% of synced writes take under 1 ms; etcd allows 10 ms\. Watched for 60 s, [^.]+\. WAL fsync p99 1 ms \(95% confidence interval 1 ms to 1 ms, [\d,]+ samples\)/,
     );
     expect(line).toContain('recipe fio-8000');
     expect(line).not.toContain('\n');

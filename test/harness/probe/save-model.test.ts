@@ -8,11 +8,12 @@ import { modelledVolume, modelQuantileMs } from '../../../src/common/disk-models
 import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { judgeModel } from '../../../src/harness/judge/disk-models.ts';
 import { fitText } from '../../../src/harness/report/wording/disk-models.ts';
-import { judgeRun } from '../../../src/harness/judge/index.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 function probe(valuesMs: readonly number[], more: Partial<Probe> = {}): Probe {
-  return {
+  return upgraded<Probe>({
     schemaVersion: 1,
     kind: 'probe',
     path: '/data',
@@ -26,7 +27,7 @@ function probe(valuesMs: readonly number[], more: Partial<Probe> = {}): Probe {
     volume: { device: null, model: null, filesystem: null, mountOptions: null, rotational: null, class: null },
     warnings: [],
     ...more,
-  };
+  });
 }
 
 const deviceUse = (writesPerSync: number): NonNullable<Probe['deviceUse']> => ({
@@ -159,8 +160,8 @@ describe('the verdict of a probe in its model', () => {
   it('keeps a run on the model from passing', () => {
     const run = buildRun();
     const probedUnder = (profile: string) =>
-      judgeRun({ ...run, target: { ...run.target, diskModelFault: { text: 'slow commits', profile } } }).verdict;
-    expect([judgeRun(run).verdict, probedUnder(run.profile.name), probedUnder('other')]).toEqual([
+      runResult({ ...run, target: { ...run.target, diskModelFault: { text: 'slow commits', profile } } }).verdict;
+    expect([runResult(run).verdict, probedUnder(run.profile.name), probedUnder('other')]).toEqual([
       'pass',
       'fail',
       'inconclusive',

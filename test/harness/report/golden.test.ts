@@ -5,25 +5,28 @@ import { render, renderAssessmentJUnit } from '../../../src/harness/report/index
 import { renderIntervalLog } from '../../../src/harness/report/interval-log.ts';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';
+import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { runsOf } from '../../support/reports.ts';
 import { expectGolden } from '../../support/golden.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
-const healthy = buildRun({ durationS: 12 });
-const slow = buildRun({
-  durationS: 12,
-  seed: 7,
-  kind: 'etcd',
-  name: 'ci-200-jobs',
-  fsyncMedianMs: 30,
-  fsyncSigma: 0.6,
-  events: [
-    { t: 4, kind: 'leader-change', member: 'm2', text: 'm2 leads in term 4' },
-    { t: 9, kind: 'slow-fsync', member: 'm1', durationMs: 1400, text: 'fdatasync took 1.4 s' },
-  ],
-  changes: { verdict: 'fail' },
-});
+const healthy = upgraded(buildRun({ durationS: 12 }));
+const slow = upgraded(
+  buildRun({
+    durationS: 12,
+    seed: 7,
+    kind: 'etcd',
+    name: 'ci-200-jobs',
+    fsyncMedianMs: 30,
+    fsyncSigma: 0.6,
+    events: [
+      { t: 4, kind: 'leader-change', member: 'm2', text: 'm2 leads in term 4' },
+      { t: 9, kind: 'slow-fsync', member: 'm1', durationMs: 1400, text: 'fdatasync took 1.4 s' },
+    ],
+    changes: { verdict: 'fail' },
+  }),
+);
 
 /** A change of the style sheet must not change the golden files. */
 function withoutStyle(page: string): string {

@@ -3,6 +3,8 @@ import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { render } from '../../../src/harness/report/index.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';
 import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';
 
@@ -10,7 +12,7 @@ import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts'
 const HOSTILE = `"><script>alert(1)</script><img src=x onerror=alert(2)>' | **b** \`c\` ]]> \u2028\u001b[31m\u0000&amp;`;
 
 const base = buildRun({ durationS: 4 });
-const run: Run = {
+const run = upgraded<Run>({
   ...base,
   id: HOSTILE,
   command: HOSTILE,
@@ -24,7 +26,7 @@ const run: Run = {
   audit: { ...CLEAN_AUDIT, lostWrites: 1, violations: [HOSTILE] },
   events: [{ t: 1, kind: 'note', member: HOSTILE, text: HOSTILE }],
   phases: [{ name: HOSTILE, startS: 0, durationS: 4, total: base.total }],
-};
+});
 
 describe('strings from outside', () => {
   it('are plain text in the page', async () => {
@@ -36,7 +38,7 @@ describe('strings from outside', () => {
   });
 
   it('may be names of object properties', async () => {
-    const odd = { ...base, operations: { constructor: base.total, hasOwnProperty: base.total } };
+    const odd = upgraded({ ...base, operations: { constructor: base.total, hasOwnProperty: base.total } });
     expect(await pageOf(odd)).toContain('hasOwnProperty');
   });
 
@@ -72,7 +74,7 @@ describe('a summary', () => {
     const violations = Array.from({ length: 20_000 }, (_, i) => `violation ${i} `.repeat(10));
     const long = { ...run, audit: { ...run.audit!, violations }, findings: [], disk: buildProbe({ samples: 10 }) };
     const warnings = violations.map((text) => ({ code: 'x', text }));
-    const summary = await markdownOf({ ...long, disk: { ...long.disk, warnings } });
+    const summary = await markdownOf(runResult({ ...long, disk: { ...long.disk, warnings } }));
     expect(summary.length).toBeLessThan(300_000);
     expect(summary).toContain('The rest is in report.html');
   });

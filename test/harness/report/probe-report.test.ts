@@ -7,11 +7,12 @@ import { recipeView } from '../../../src/harness/probe/index.ts';
 import { stretchesOf } from '../../../src/harness/report/charts/probe-over-time.ts';
 import { ranked } from '../../../src/harness/report/describe/probes.ts';
 import { probeReasons, probeVerdictLine } from '../../../src/harness/report/describe/probe-answer.ts';
+import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { ladder, second, sustained, together, wal } from '../../support/probes.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 
 function probe(path: string, ms: number, changes: Partial<Probe> = {}): Probe {
-  return {
+  return upgraded<Probe>({
     schemaVersion: 1,
     kind: 'probe',
     path,
@@ -25,7 +26,7 @@ function probe(path: string, ms: number, changes: Partial<Probe> = {}): Probe {
     volume: { device: 'sda', model: null, filesystem: 'ext4', mountOptions: null, rotational: false, class: 'ssd' },
     warnings: [],
     ...changes,
-  };
+  });
 }
 
 const figureIds = (page: string): string[] =>

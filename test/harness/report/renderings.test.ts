@@ -3,9 +3,11 @@ import type { Run } from '../../../src/harness/results/run/index.ts';
 import { loadLine, render, renderGateJUnit } from '../../../src/harness/report/index.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';
 import { html, type Html } from '../../../src/harness/report/html.ts';
+import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 
-const run = buildRun({ durationS: 2 });
+const stored = buildRun({ durationS: 2 });
+const run = upgraded(stored);
 
 describe('html', () => {
   it('escapes interpolated values only', () => {
@@ -29,7 +31,8 @@ describe('every report of a Run', () => {
 
   it('says that the bundled cluster is not etcd', async () => {
     for (const text of await texts(run)) expect(text).toMatch(/bundled cluster \(not etcd\)/);
-    for (const text of await texts(buildRun({ durationS: 2, kind: 'etcd' }))) expect(text).not.toMatch(/not etcd/);
+    for (const text of await texts(upgraded(buildRun({ durationS: 2, kind: 'etcd' }))))
+      expect(text).not.toMatch(/not etcd/);
   });
 
   it('shows the result of --find-knee', async () => {
@@ -50,13 +53,13 @@ describe('every report of a Run', () => {
   });
 
   it('shows the stored verdict and advice', async () => {
-    const kept: Run = {
-      ...run,
+    const kept = upgraded<Run>({
+      ...stored,
       verdict: 'inconclusive',
       findings: [
         { code: 'x', severity: 'info', title: 'An old finding', text: 'As it was', because: [], source: 'then' },
       ],
-    };
+    });
     for (const text of await texts(kept)) {
       expect(text).toContain('The verdict was inconclusive when the run was measured.');
       expect(text).toContain('An old finding');
@@ -85,14 +88,14 @@ describe('the page about runs', () => {
   });
 
   it('shows the worst verdict of several runs', async () => {
-    const slow = buildRun({ durationS: 2, fsyncMedianMs: 30, changes: { verdict: 'fail' } });
+    const slow = upgraded(buildRun({ durationS: 2, fsyncMedianMs: 30, changes: { verdict: 'fail' } }));
     expect(await pageOf(runsOf([run, run]))).toMatch(/<h1>All 2 runs passed\.<\/h1>/);
     expect(await pageOf(runsOf([run, slow]))).toMatch(/<h1>1 of 2 runs failed\.<\/h1>.*The disk under .* is too slow/s);
   });
 
   it('shows a run without load', async () => {
     const { scheduled: _scheduled, ...rest } = run.total;
-    const page = await pageOf(runsOf([{ ...run, operations: {}, series: [], total: { ...rest, scheduled: 0 } }]));
+    const page = await pageOf(upgraded({ ...stored, operations: {}, series: [], total: { ...rest, scheduled: 0 } }));
     expect(page).toContain('The disk is fast enough for etcd.');
     expect(page).not.toContain('Throughput over time');
   });
@@ -112,7 +115,7 @@ describe('the terminal', () => {
 
   it('gets one line for each load, which does not depend on the disk probe', () => {
     const disk = buildProbe({ changes: { verdict: 'inconclusive' } });
-    expect(loadLine({ ...run, disk, verdict: 'inconclusive' })).toMatch(
+    expect(loadLine(upgraded({ ...stored, disk, verdict: 'inconclusive' }))).toMatch(
       /^✓ \S+: 99% of requests took under [\d.]+ ms$/,
     );
   });

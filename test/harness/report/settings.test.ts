@@ -1,6 +1,6 @@
 /** Heartbeat, election timeout and quota on the first screen. */
 import { expect, it } from 'vitest';
-import { judgeRun } from '../../../src/harness/judge/index.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { settingsTable } from '../../../src/harness/report/describe/advice.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import type { Facts, Run, Settings } from '../../../src/harness/results/run/index.ts';
@@ -11,7 +11,7 @@ import { GIB, remote } from '../judge/advised.ts';
 function runWith(settings: Settings, facts: Facts = {}, changes: Partial<Run> = {}): Run {
   const server = { ...remote.server, peerRttMs: undefined };
   const all = { expectedDbBytes: GIB, ...facts };
-  return judgeRun({
+  return runResult({
     ...remote,
     disk: undefined,
     server,

@@ -3,9 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
-import { judgeRun } from '../../../src/harness/judge/index.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { render, type Result } from '../../../src/harness/report/index.ts';
 import { assessmentOf, probesOf } from '../../../src/harness/store/bundles.ts';
+import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 import { judged } from '../judge/disk/observations.ts';
@@ -46,7 +47,7 @@ it.each([
 ])('says why %i syncs with %i slow ones are inconclusive, and once what to do', async (count, slow, why) => {
   const disk = judged({ walFsyncMs: timed(count, slow, 12) });
   // These members are on another disk, so they do not settle it.
-  const assessment = assessmentOf([judgeRun({ ...buildRun({ durationS: 2, kind: 'endpoints' }), disk })]);
+  const assessment = assessmentOf([runResult({ ...buildRun({ durationS: 2, kind: 'endpoints' }), disk })]);
   const text = await summaryOf(assessment);
   expect(text).toContain(`is inconclusive: ${why}`);
   for (const one of [text, await render(assessment, 'markdown')])
@@ -55,7 +56,7 @@ it.each([
 
 it('shows a hiccup once, and not as something to do', async () => {
   const disk = judged({ longestSync: { durationMs: 321, step: 'a' } });
-  const text = await summaryOf(assessmentOf([buildRun({ durationS: 2, changes: { disk } })]));
+  const text = await summaryOf(assessmentOf([upgraded(buildRun({ durationS: 2, changes: { disk } }))]));
   expect(text.match(/^.*321 ms.*$/gm)).toEqual([expect.stringMatching(/! Longest stall/)]);
   expect(text).not.toContain('Find what else');
 });
@@ -67,7 +68,7 @@ it('says what to do if a busy CPU left the probe without an answer', async () =>
 });
 
 it.each([1, 40])('fits an assessment with syncs of %i ms, with its settings', async (fsyncMedianMs) => {
-  const runs = ['a', 'b', 'c'].map((name) => buildRun({ durationS: 2, name, fsyncMedianMs }));
+  const runs = ['a', 'b', 'c'].map((name) => upgraded(buildRun({ durationS: 2, name, fsyncMedianMs })));
   const text = await summaryOf(assessmentOf(runs));
   expectOneScreen(text);
   expect(text).toMatch(/Heartbeat +\d[^]*Election timeout +\d/);

@@ -8,6 +8,7 @@ import { answered } from '../../../src/harness/report/answer.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { loadRun } from '../../../src/harness/store/read-result.ts';
 import { writeRunDirectory } from '../../../src/harness/store/run-directory.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'etcdmark-runs-'));
@@ -19,7 +20,7 @@ beforeEach(() => {
   root = join(top, `root-${count++}`);
 });
 
-const run = buildRun({ durationS: 3 });
+const run = runResult(buildRun({ durationS: 3 }));
 const NAME = '2026-03-14T09-26-53Z-kubectl-apply-storm';
 
 describe('writeRunDirectory', () => {
@@ -63,7 +64,7 @@ describe('writeRunDirectory', () => {
   });
 
   it('marks an incomplete run in every report', async () => {
-    const paths = await writeRunDirectory({ ...run, partial: true, verdict: 'inconclusive' }, { root });
+    const paths = await writeRunDirectory(runResult({ ...run, partial: true }), { root });
     expect(readFileSync(paths.report, 'utf8')).toContain('cut short');
     expect(readFileSync(join(paths.directory, 'summary.md'), 'utf8')).toContain('cut short');
     expect(readFileSync(join(paths.directory, 'junit.xml'), 'utf8')).toContain('cut short');

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { longestMs, slowCount } from '../../../../src/harness/judge/disk/bounds.ts';
 import { type DiskLimits, judgeDisk } from '../../../../src/harness/judge/disk/checks.ts';
 import type { Doubt } from '../../../../src/harness/judge/disk/shapes.ts';
-import { judgeP99, p99IntervalMs, slowCount, sureVerdict } from '../../../../src/harness/judge/disk/percentile.ts';
+import { judgeP99, p99IntervalMs, sureVerdict } from '../../../../src/harness/judge/disk/percentile.ts';
 import { windowsOf } from '../../../../src/harness/judge/disk/windows.ts';
 import { latencyOf } from '../../../../src/harness/results/histogram.ts';
 import { latencyOfBuckets } from '../../../../src/harness/results/run/buckets.ts';
@@ -69,40 +70,45 @@ describe('a p99', () => {
       [900, 10.1, 8],
       [10, 12, 4],
     ] as const) {
-      const { surely, possibly } = slowCount(ofEtcd(slow, 1000, slowMs, usualMs), 10);
+      const [surely, possibly] = slowCount(ofEtcd(slow, 1000, slowMs, usualMs), 10);
       expect([surely <= slow, possibly >= slow]).toEqual([true, true]);
     }
   });
 });
 
 it.each([
-  [timed(3, 200, 60), 'few-samples', 'there are too few samples'],
-  [timed(11, 1000, 60), 'near-limit', '1.1% of the samples are slow, too close to the 1% allowed'],
-  [ofEtcd(11, 1000, 12), 'near-limit', 'up to 1.1% of the samples are slow, too close to the 1% allowed'],
-  [ofEtcd(30, 1000, 12), 'bucket', 'the limit lies inside a bucket of etcd’s histogram'],
-  [emptyLatency(), 'not-measured', 'not everything was measured'],
-])('says why a p99 is inconclusive: %#', (walFsyncMs, doubt, because) => {
-  expect(judgeDisk([{ walFsyncMs }])[0]).toMatchObject({ verdict: 'inconclusive', doubt, because });
+  [timed(3, 200, 60), 'few-samples'],
+  [timed(11, 1000, 60), 'near-limit'],
+  [ofEtcd(11, 1000, 12), 'near-limit'],
+  [ofEtcd(30, 1000, 12), 'bucket'],
+  [emptyLatency(), 'not-measured'],
+])('says why a p99 is inconclusive: %#', (walFsyncMs, doubt) => {
+  expect(judgeDisk([{ walFsyncMs }])[0]).toMatchObject({ verdict: 'inconclusive', doubt });
 });
 
 describe('commits', () => {
   const judged = (backendCommitMs = emptyLatency(), limits: DiskLimits = {}, doubts: Doubt[] = []) => {
-    const [{ verdict, isWarning, needed, next } = {}] = judgeDisk([{ backendCommitMs, doubts }], limits);
-    return [isWarning ? 'warning' : verdict, needed, next !== undefined];
+    const [{ verdict, isWarning, needed, remedy } = {}] = judgeDisk([{ backendCommitMs, doubts }], limits);
+    return [isWarning ? 'warning' : verdict, needed, remedy !== undefined];
   };
 
   it.each([
     [timed(60, 600, 24), ['pass', 25, false]],
     [timed(60, 600, 25), ['warning', 25, true]],
     [timed(60, 600, 99), ['warning', 25, true]],
-    [timed(8, 600, 500), ['warning', 25, true]],
+    [timed(6, 600, 500), ['pass', 25, false]],
+    [timed(7, 600, 500), ['inconclusive', 100, true]],
     [timed(60, 600, 100), ['fail', 100, true]],
-    [ofEtcd(60, 600, 90), ['warning', 25, true]],
+    [ofEtcd(60, 600, 60), ['warning', 25, true]],
+    [ofEtcd(60, 600, 90), ['inconclusive', 100, true]],
     [ofEtcd(60, 600, 130), ['fail', 100, true]],
     [undefined, ['warning', 25, false]],
-  ])('warn from 25 ms, fail when they certainly take 100, and are never inconclusive: %#', (latency, expected) => {
-    expect(judged(latency)).toEqual(expected);
-  });
+  ])(
+    'warn from 25 ms, are inconclusive if they may take 100, and fail if they certainly do: %#',
+    (latency, expected) => {
+      expect(judged(latency)).toEqual(expected);
+    },
+  );
 
   it('fail from 25 ms if that is asked for', () => {
     const verdicts = [timed(60, 600, 24), timed(8, 600, 25), timed(60, 600, 25)].map(
@@ -111,11 +117,13 @@ describe('commits', () => {
     expect(verdicts).toEqual(['pass', 'inconclusive', 'fail']);
   });
 
-  it('only warn if a busy CPU can explain them', () => {
-    const cpu: Doubt = { code: 'cpu', checks: ['backend-commit'], rulesOut: ['fail'], because: 'the CPU was busy' };
-    expect(judgeDisk([{ backendCommitMs: timed(60, 600, 200), doubts: [cpu] }])).toMatchObject([
-      { verdict: 'pass', isWarning: true, doubt: 'cpu', text: 'Backend commit p99: 200 ms (should be below 25 ms)' },
-    ]);
+  // 54 commits would have to save 100 ms each.
+  it.each([
+    [5500, 'inconclusive'],
+    [5300, 'fail'],
+  ])('of 200 ms, with %d ms that a busy CPU explains: %s', (totalMs, verdict) => {
+    const cpu: Doubt = { code: 'cpu', checks: ['backend-commit'], rulesOut: ['fail'], excuses: { totalMs } };
+    expect(judged(timed(60, 600, 200), {}, [cpu])).toEqual([verdict, 100, true]);
   });
 });
 
@@ -127,7 +135,7 @@ describe('a stall', () => {
     [ofEtcd(1, 1000, 600), 'inconclusive'],
     [ofEtcd(1, 1000, 1100), 'fail'],
   ])('fails from the election timeout less a heartbeat: %#', (walFsyncMs, verdict) => {
-    expect(judgeDisk([{ walFsyncMs }]).find(({ id }) => id === 'stall')!.verdict).toBe(verdict);
+    expect(judgeDisk([{ longestMs: longestMs(walFsyncMs) }])).toMatchObject([{ id: 'stall', verdict }]);
   });
 
   it('follows the timeouts that are set', () => {
@@ -144,15 +152,21 @@ it('lets the worst window of the worst member decide, and says where it was', ()
   ];
   expect(judgeDisk(windows)[0]).toMatchObject({
     verdict: 'fail',
-    text: 'WAL fsync p99 of b from 5 min to 10 min: 12 ms (must be below 10 ms)',
+    member: 'b',
+    fromS: 300,
+    toS: 600,
+    measured: 12,
+    needed: 10,
   });
 });
 
 it('lets a doubt touch only its own checks, and only the verdict that it rules out', () => {
-  const doubts: Doubt[] = [{ code: 'cpu', checks: ['wal-fsync'], rulesOut: ['fail'], because: 'busy', next: 'Wait.' }];
+  const doubts: Doubt[] = [{ code: 'cpu', checks: ['wal-fsync'], rulesOut: ['fail'] }];
   const verdicts = (slowMs: number) =>
     Object.fromEntries(
-      judgeDisk([{ walFsyncMs: timed(100, 1000, slowMs), doubts }]).map(({ id, verdict }) => [id, verdict]),
+      judgeDisk([{ walFsyncMs: timed(100, 1000, slowMs), longestMs: [slowMs, slowMs], doubts }]).map(
+        ({ id, verdict }) => [id, verdict],
+      ),
     );
   expect(verdicts(5)).toEqual({ 'wal-fsync': 'pass', stall: 'pass' });
   expect(verdicts(950)).toEqual({ 'wal-fsync': 'inconclusive', stall: 'fail' });

@@ -1,7 +1,8 @@
 /** An hour of a member in which a tenth of the syncs, or of the commits, are slow for some minutes: far under 1 % of all. */
 import { describe, expect, it } from 'vitest';
 import type { Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
-import { judgeRun } from '../../../../src/harness/judge/index.ts';
+import { memberChecks } from '../../../../src/harness/judge/run/disks.ts';
+import { runResult } from '../../../../src/harness/report/wording/run/result.ts';
 import { addBuckets, type Buckets } from '../../../../src/harness/results/run/buckets.ts';
 import { parseRun, serializeRun } from '../../../../src/harness/results/run/index.ts';
 import { serverStats } from '../../../../src/harness/runner/metrics/changes.ts';
@@ -32,10 +33,12 @@ describe.each([
       const sums = { walFsync: addBuckets([walFsync, syncs]), backendCommit: addBuckets([backendCommit, commits]) };
       readings.push({ ...first, atMs: 1000 * t, ...sums });
     }
-    const run = judgeRun(loaded({ durationS: 3600, server: serverStats([readings], 1) }));
+    const run = runResult(loaded({ durationS: 3600, server: serverStats([readings], 1) }));
     expect(Math.max(run.server.walFsyncMs.p99!, run.server.backendCommitMs.p99!)).toBeLessThanOrEqual(4);
-    expect([run.verdict, judgeRun(parseRun(serializeRun(run), 'run.json')).verdict]).toEqual([verdict, verdict]);
-    if (verdict === 'fail') expect(run.reasons![0]!.text).toMatch(/ p99 of m1 from (19|20)\S* min to 2[45]\S* min/);
+    expect([run.verdict, runResult(parseRun(serializeRun(run), 'run.json')).verdict]).toEqual([verdict, verdict]);
+    if (verdict === 'pass') return;
+    const { member, fromS, toS } = memberChecks(run)[0]!;
+    expect([member, fromS! <= 1230, toS! >= 1230 + forS, toS! - fromS!]).toEqual(['m1', true, true, 300]);
   });
 
   it.each([undefined, 'prometheus'] as const)(`are a ${verdict} in a diagnosis (source: %s)`, (source) => {

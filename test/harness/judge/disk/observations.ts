@@ -7,6 +7,7 @@ import { probeResult } from '../../../../src/harness/report/wording/probe.ts';
 import type { Probe } from '../../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../../support/run-builder.ts';
 import { recordedTree } from '../../../support/recorded-tree.ts';
+import { exactly } from '../loaded.ts';
 
 export function facts(name: string) {
   const url = new URL(`../../host/fixtures/${name}.json`, import.meta.url);
@@ -34,6 +35,11 @@ export function observed(name: string, changes: Partial<Observations> = {}): Obs
     ...changes,
   };
 }
+
+export const traitsOf = (busyMs: number, idleMs = busyMs, bytesPerS = 1e8, iops = 50_000): Partial<Probe> => ({
+  load: { name: 'mine', writesPerS: 300, bytesPerS: 1e6, writesPerChain: 1 },
+  traits: { busySyncMs: exactly(busyMs), idleSyncMs: exactly(idleMs), idleMs: 50, bytesPerS, iops },
+});
 
 const { upgradedChecks: _checks, ...FAST } = buildProbe({ samples: 1000 });
 

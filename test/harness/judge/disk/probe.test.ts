@@ -1,23 +1,19 @@
 /** Which part of a probe decides, and what follows from its verdict. */
 import { describe, expect, it } from 'vitest';
-import { causeOf } from '../../../../src/harness/judge/disk/cause.ts';
+import { diskCause } from '../../../../src/harness/judge/disk/cause.ts';
 import { isRateHeld, judgedPhase, judgedRung } from '../../../../src/harness/judge/disk/steps.ts';
-import { liveVerdict, objectionOf, worstProbe } from '../../../../src/harness/judge/index.ts';
+import { objection } from '../../../../src/harness/judge/disk/stored.ts';
+import { liveVerdict } from '../../../../src/harness/judge/index.ts';
 import type { Probe, Verdict } from '../../../../src/harness/results/run/index.ts';
 import { bucketed, exactly, timed } from '../loaded.ts';
-import { judged, observed } from './observations.ts';
+import { judged, observed, traitsOf } from './observations.ts';
 
 const probe = judged();
-const load = { name: 'mine', writesPerS: 300, bytesPerS: 1e6, writesPerChain: 1 };
 const stalled = { longestSync: { durationMs: 900, step: 'a' } };
 const busy = { observations: observed('sata-ssd', { cpuWaitShare: 0.5 }) };
 const live = (verdict: Verdict): Partial<Probe> => ({ liveEtcd: { evidence: 'an etcd runs here', verdict } });
 /** So many of 1,000 syncs take 30 ms. */
 const slow = (count: number): Partial<Probe> => ({ walFsyncMs: timed(1000, count, 30) });
-const traitsOf = (busyMs: number, idleMs = busyMs, bytesPerS = 1e8, iops = 50_000): Partial<Probe> => ({
-  load,
-  traits: { busySyncMs: exactly(busyMs), idleSyncMs: exactly(idleMs), idleMs: 50, bytesPerS, iops },
-});
 
 describe('a probe', () => {
   it.each<[string, Verdict, string | undefined, Parameters<typeof judged>]>([
@@ -65,28 +61,24 @@ describe('a probe', () => {
   });
 });
 
-describe('the next step, and the cause', () => {
-  const small = { database: { sizeBytes: 1e8, quotaBytes: 2e9, roomBytes: 1e9, isGiven: false } };
+describe('the remedy, and the cause', () => {
   const commits = { backendCommitMs: timed(600, 100, 40) };
   const fewIops = { ...commits, ...traitsOf(1, 1, 1e8, 3000) };
-  const [smallSync, scattered] = ['even a small sync', 'commits write scattered pages'];
 
-  it.each<[string, RegExp, string | undefined, Parameters<typeof judged>]>([
-    ['a pass', /^To catch rarer stalls: --duration 30m$/, undefined, [traitsOf(6)]],
-    ['slow syncs', /^Use a disk with faster syncs/, smallSync, [{ ...slow(100), ...traitsOf(6) }]],
-    ['the same on a busy CPU', /^Stop other work/, undefined, [{ ...slow(100), ...fewIops }, busy]],
-    ['a minute near the limit', /^To decide, probe for longer: --duration 5m$/, undefined, [slow(11)]],
-    ['five minutes of that', /^It has no reserve .* Use a faster disk/, undefined, [{ ...slow(11), durationS: 300 }]],
-    ['five minutes of few syncs', /at a higher rate/, undefined, [{ walFsyncMs: timed(300, 0, 0), durationS: 300 }]],
-    ['a stall on a disk with slowish syncs', /^Find what else/, undefined, [{ ...stalled, ...traitsOf(6) }]],
-    ['a stall on a disk with few IOPS', /^Find what else/, undefined, [{ ...stalled, ...fewIops }]],
-    ['a stall on a busy CPU', /^Find what else/, undefined, [stalled, busy]],
-    ['slow commits', /^For faster commits, raise the IOPS of the volume/, scattered, [fewIops]],
-    ['those on a small volume', /^Use a larger volume\. For faster commits/, scattered, [{ ...fewIops, ...small }]],
-  ])('after %s', (_, next, cause, measured) => {
-    const result = judged(...measured);
-    expect(result.next).toMatch(next);
-    expect(result.cause?.slice(0, cause?.length)).toBe(cause);
+  it.each<[string, string | undefined, string | undefined, Parameters<typeof judged>]>([
+    ['a pass', undefined, undefined, [traitsOf(6)]],
+    ['slow syncs', 'faster-syncs', 'slow-sync', [{ ...slow(100), ...traitsOf(6) }]],
+    ['the same on a busy CPU', 'cpu-wait', undefined, [{ ...slow(100), ...fewIops }, busy]],
+    ['a minute near the limit', 'probe-longer', undefined, [slow(11)]],
+    ['five minutes of that', 'faster-disk', undefined, [{ ...slow(11), durationS: 300 }]],
+    ['five minutes of few syncs', 'higher-rate', undefined, [{ walFsyncMs: timed(300, 0, 0), durationS: 300 }]],
+    ['a stall on a disk with slowish syncs', 'find-stalls', undefined, [{ ...stalled, ...traitsOf(6) }]],
+    ['a stall on a disk with few IOPS', 'find-stalls', undefined, [{ ...stalled, ...fewIops }]],
+    ['a stall on a busy CPU', 'find-stalls', undefined, [stalled, busy]],
+    ['slow commits', 'more-iops', 'low-iops', [fewIops]],
+  ])('after %s', (_, remedy, cause, measured) => {
+    const { checks, causeCode } = judged(...measured);
+    expect([checks!.find((check) => check.remedy)?.remedy, causeCode]).toEqual([remedy, cause]);
   });
 });
 
@@ -105,7 +97,7 @@ it.each<[string, string | undefined, Parameters<typeof judged>]>([
     [{ budgetMs: 50, slowestPeriod: { fromS: 0, toS: 300, latencyMs: timed(1000, 100, 30) } }],
   ],
 ])('the model of a probe that %s keeps the objection %s', (_, verdict, measured) => {
-  expect(objectionOf(judged(...measured))?.verdict).toBe(verdict);
+  expect(objection(judged(...measured))?.verdict).toBe(verdict);
 });
 
 it.each([
@@ -124,23 +116,13 @@ it.each([
 
 it.each([
   [4, 8.9, 30e6, undefined],
-  [5.1, 5.1, 30e6, 'even a small sync alone takes 5.1 ms'],
-  [4, 9, 30e6, 'the disk needs 5 ms to wake up after a pause'],
-  [4, 4, 29e6, expect.stringContaining('writes only') as string],
-])('syncs of %d ms, of %d ms after a pause, and %d bytes/s have the cause %s', (busyMs, idleMs, bytesPerS, cause) => {
-  expect(causeOf({ ...probe, ...traitsOf(busyMs, idleMs, bytesPerS), budgetMs: 10 }, 10)?.text).toEqual(cause);
-});
-
-it('lets the worst of several results stand for all', () => {
-  const worst = worstProbe([probe, { ...probe, path: 'second', verdict: 'fail' }]);
-  expect(worst).toMatchObject({ path: 'second', verdict: 'fail' });
-  expect(worst.warnings.at(-1)?.text).toContain('/var/lib/etcd: pass');
-  expect(worstProbe([probe])).toBe(probe);
-});
-
-it('lets the slowest of equal results stand for all', () => {
-  const probes = [2, 4, 3].map((ms) => ({ ...probe, walFsyncMs: exactly(ms) }));
-  expect(worstProbe(probes).walFsyncMs.p99).toBe(4);
+  [5.1, 5.1, 30e6, { id: 'slow-sync', measured: 5.1 }],
+  [4, 9, 30e6, { id: 'wakes-up', measured: 5 }],
+  [4, 4, 29e6, { id: 'low-throughput', measured: 29e6 }],
+])('syncs of %d ms, of %d ms after a pause, and %d bytes/s have the cause %j', (busyMs, idleMs, bytesPerS, cause) => {
+  const measured = { ...probe, ...traitsOf(busyMs, idleMs, bytesPerS), budgetMs: 10 };
+  const found = diskCause(measured, { id: 'wal-fsync', measured: 30, needed: 10 });
+  expect(found && { id: found.id, measured: found.measured }).toEqual(cause);
 });
 
 describe('a ladder', () => {

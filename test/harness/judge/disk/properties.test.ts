@@ -1,7 +1,7 @@
 /** What must hold for every disk. The faults are small, so that the verdicts lie on both sides of each limit. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { judgeRun } from '../../../../src/harness/judge/index.ts';
+import { runResult } from '../../../../src/harness/report/wording/run/result.ts';
 import { renderJUnit } from '../../../../src/harness/report/junit.ts';
 import { render } from '../../../../src/harness/report/index.ts';
 import { type Probe, VERDICTS } from '../../../../src/harness/results/run/index.ts';
@@ -85,7 +85,7 @@ it('gives the same next step in one line, in the summary, on the page and in JUn
       render(probe, 'text', { brief: true }),
       render(probe, 'text', { summary: true }),
       render({ ...probe, series: [] }, 'markdown'),
-      ...(probe.verdict === 'pass' ? [] : [Promise.resolve(renderJUnit(judgeRun({ ...run, disk: probe })))]),
+      ...(probe.verdict === 'pass' ? [] : [Promise.resolve(renderJUnit(runResult({ ...run, disk: probe })))]),
       ...(steps.has(probe.next!) ? [] : [render({ ...probe, series: [] }, 'html')]),
     ]);
     steps.add(probe.next!);

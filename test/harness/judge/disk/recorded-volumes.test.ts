@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { volumeFacts } from '../../../../src/harness/host/index.ts';
-import { judgeProbe, type MeasuredProbe } from '../../../../src/harness/judge/index.ts';
+import { judgeProbe, type MeasuredProbe } from '../../../../src/harness/judge/disk/probe.ts';
 import { recordedTree } from '../../../support/recorded-tree.ts';
 
 interface Recorded {
@@ -22,7 +22,6 @@ const observations: MeasuredProbe['observations'] = {
   clockStepUs: 0.1,
   cpuWaitShare: 0,
   stolenShare: 0,
-  excessShare: 0,
   truncated: false,
   platform: 'linux',
   during: undefined,
@@ -33,7 +32,8 @@ const observations: MeasuredProbe['observations'] = {
 const text = gunzipSync(readFileSync(new URL('recorded-volumes.json.gz', import.meta.url))).toString();
 const volumes = (JSON.parse(text) as Recorded[]).map(({ name, etcdP99Ms, etcdLongestMs = 0, document }) => {
   const duration = { givenS: 60, flag: '--duration' };
-  const { verdict, cause } = judgeProbe({ document, observations, windows: [document], duration });
+  const { checks, cause } = judgeProbe({ document, observations, windows: [document], duration });
+  const { verdict } = checks[0];
   const ofLimit = Math.max(etcdP99Ms.wal / 10, etcdP99Ms.response / 150, etcdLongestMs / 900);
   // A miss is half as much again as a limit. Healthy is two thirds of each, also of the 100 ms of commits.
   const isHealthy = Math.max(ofLimit, etcdP99Ms.commit / 100) < 2 / 3;
@@ -61,13 +61,13 @@ it('has the counts of docs/validation.md', () => {
 });
 
 it.each([
-  ['wake up', /WAKE_MS/],
-  ['writes only', /MIB_PER_S/],
-  ['IOPS of this disk', /IOPS/],
-  ['small sync alone', /SYNC_MS=[2-9]|btrfs/],
-  ['stalled', /STALL_MS|HICCUPS/],
-])('names the cause “%s” only on volumes with %s', (words, fault) => {
-  const named = volumes.filter(({ cause }) => cause?.includes(words));
+  ['wakes-up', /WAKE_MS/],
+  ['low-throughput', /MIB_PER_S/],
+  ['low-iops', /IOPS/],
+  ['slow-sync', /SYNC_MS=[2-9]|btrfs/],
+  ['stalls', /STALL_MS|HICCUPS/],
+])('names the cause %s only on volumes with %s', (code, fault) => {
+  const named = volumes.filter(({ cause }) => cause?.id === code);
   expect(named).not.toEqual([]);
   for (const { name } of named) expect(name).toMatch(fault);
 });

@@ -1,10 +1,13 @@
 /** A volume that can lose acknowledged writes, or that lacks what a plan needs, fails however fast its syncs are. */
 import { describe, expect, it } from 'vitest';
-import { judgeRun, objectionOf } from '../../../../src/harness/judge/index.ts';
+import { objection } from '../../../../src/harness/judge/disk/stored.ts';
+import { runResult } from '../../../../src/harness/report/wording/run/result.ts';
 import { judgeDisk } from '../../../../src/harness/judge/disk/checks.ts';
 import type { Observations } from '../../../../src/harness/judge/disk/warnings.ts';
-import { remote } from '../advised.ts';
+import { buildRun } from '../../../support/run-builder.ts';
 import { judged, observed } from './observations.ts';
+
+const remote = buildRun({ durationS: 3, kind: 'endpoints' });
 
 const probed = (changes: Partial<Observations>, facts: Partial<Observations['facts']>) => {
   const usual = observed('sata-ssd');
@@ -18,19 +21,20 @@ describe.each([
   ['fsync_mode=nobarrier', 'fail'],
   ['barrier=1', 'pass'],
 ])('the mount option %s', (option, verdict) => {
-  const fix = verdict === 'fail' ? [expect.stringContaining(`Remove ${option}`)] : [];
+  const isUnsafe = verdict === 'fail';
 
   it(`is a ${verdict} in a probe on a busy machine, and in its model`, () => {
     const probe = probed({ cpuWaitShare: 0.5 }, { mount: { filesystem: 'ext4', options: ['rw', option] } });
-    expect([probe.verdict, objectionOf(probe)?.verdict ?? 'pass']).toEqual([verdict, verdict]);
-    expect(probe.warnings.filter(({ isUnsafe }) => isUnsafe).map(({ next }) => next)).toEqual(fix);
+    expect([probe.verdict, objection(probe)?.verdict ?? 'pass']).toEqual([verdict, verdict]);
+    expect(probe.warnings.some((one) => one.isUnsafe)).toBe(isUnsafe);
+    expect(probe.checks![0]!.remedy).toBe(isUnsafe ? 'no-barrier' : undefined);
   });
 
   it(`is a ${verdict} in a run`, () => {
     const volume = { ...judged().volume, mountOptions: `rw,${option}` };
-    const run = judgeRun({ ...remote, target: { ...remote.target, volume } });
+    const run = runResult({ ...remote, target: { ...remote.target, volume } });
     expect(run.verdict).toBe(verdict);
-    expect(run.findings.filter(({ code }) => code === 'disk-unsafe').map(({ text }) => text)).toEqual(fix);
+    expect(run.findings.some(({ code }) => code === 'disk-unsafe')).toBe(isUnsafe);
   });
 });
 

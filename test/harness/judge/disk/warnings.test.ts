@@ -4,7 +4,7 @@ import { exactly, timed } from '../loaded.ts';
 import { counters, facts, judged, observed } from './observations.ts';
 
 const codes = (name: string, changes?: Partial<Observations>) =>
-  probeWarnings(observed(name, changes)).map((warning) => warning.code);
+  probeWarnings(observed(name, changes)).map(({ id }) => id);
 const passes = (name: string, changes?: Partial<Observations>) =>
   judged({}, { observations: observed(name, changes) }).verdict === 'pass';
 const ofSlowDisk = (observations: Observations) =>
@@ -57,8 +57,18 @@ describe('the warnings of a probe', () => {
     expect(codes('sata-ssd', { during: { ...counters, flushes: undefined } })).not.toContain('no-flush');
   });
 
-  it('forbid the verdict fail if the processor was overloaded', () => {
-    expect(ofSlowDisk(observed('sata-ssd', { cpuWaitShare: 0.3 }))).toBe('inconclusive');
+  // 90 syncs would have to save 20 ms each, which is 3 % of a minute.
+  it.each([
+    [{ cpuWaitShare: 0.3 }, 30, 'cpu-wait', ['cpu-wait']],
+    [{ cpuWaitShare: 0.3 }, 200, 'cpu-wait', ['cpu-wait']],
+    [{ cpuWaitShare: 0.3 }, 220, undefined, ['some-cpu-wait']],
+    [{ stolenShare: 0.031 }, 30, 'steal-time', ['steal-time']],
+    [{ stolenShare: 0.029 }, 30, undefined, ['steal-time']],
+    [{ cpuWaitShare: 0.1, stolenShare: 0.2 }, 200, 'steal-time', ['cpu-wait', 'steal-time']],
+  ])('excuse only the lost time of %j: syncs of %d ms have the doubt %s', (lost, slowMs, doubt, warnings) => {
+    const probe = judged({ walFsyncMs: timed(1000, 100, slowMs) }, { observations: observed('sata-ssd', lost) });
+    expect([probe.verdict, probe.checks![0]!.doubt]).toEqual([doubt ? 'inconclusive' : 'fail', doubt]);
+    expect(probe.warnings.map(({ code }) => code)).toEqual(warnings);
   });
 
   it('otherwise allow the verdict fail', () => {
@@ -77,10 +87,7 @@ it.each<[string, Partial<Observations>, Partial<Observations>]>([
   ['no-flush', { during: { ...counters, flushes: 100 } }, { during: { ...counters, flushes: 99 } }],
   ['coarse-clock', { clockStepUs: 90 }, { clockStepUs: 91 }],
   ['cpu-wait', { cpuWaitShare: 0.05 }, { cpuWaitShare: 0.051 }],
-  ['cpu-wait', { cpuWaitShare: 0.2, excessShare: 0.2 }, { cpuWaitShare: 0.21, excessShare: 0.2 }],
-  ['steal-time', { stolenShare: 0.05 }, { stolenShare: 0.051 }],
-  ['steal-time', { stolenShare: 0.2, excessShare: 0.2 }, { stolenShare: 0.21, excessShare: 0.2 }],
-  ['some-cpu-wait', { cpuWaitShare: 0.05, excessShare: 0.2 }, { cpuWaitShare: 0.2, excessShare: 0.2 }],
+  ['steal-time', { stolenShare: 0.01 }, { stolenShare: 0.011 }],
   ['busy-device', { before: { busyShare: 0.1, writesPerS: 50 } }, { before: { busyShare: 0.11, writesPerS: 0 } }],
   ['busy-device', { before: undefined }, { before: { busyShare: 0, writesPerS: 51 } }],
   ['too-fast', { ...network, medianUs: 150 }, { ...network, medianUs: 149 }],
@@ -94,7 +101,7 @@ it.each<[string, Partial<Observations>, Partial<Observations>]>([
   ['unfinished', {}, { unfinishedStep: 'a' }],
 ])('the warning %s starts at its limit (%#)', (code, ...sides) => {
   const warns = (changes: Partial<Observations>) =>
-    probeWarnings(observed('sata-ssd', changes)).some((one) => one.code === code);
+    probeWarnings(observed('sata-ssd', changes)).some((one) => one.id === code);
   expect(sides.map(warns)).toEqual([false, true]);
 });
 

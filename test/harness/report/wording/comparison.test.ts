@@ -32,6 +32,9 @@ it('asks for enough pairs', () => {
   expect(texts(inPairs(same, same, 4))).toContain('measured in 4 pairs; at least 5 pairs are needed');
 });
 
+const times = { restoreS: 1, startS: 1, compactS: 1, defragmentS: 1, defragmentedBytes: 1, listedObjects: 1 };
+const snapshot = { sizeBytes: 1024, revision: 7, hash: 'ab', ...times };
+
 it.each<[string, Change]>([
   [
     `processor: ${RUN.environment.cpu} and Other`,
@@ -39,6 +42,8 @@ it.each<[string, Change]>([
   ],
   ['disk model: unknown and gp3', target({ diskModel: 'gp3' })],
   ['use of TLS: none and TLS', target({ tls: true })],
+  ['round trip of the links: none and 40 ms', target({ links: { rttMs: 40 } })],
+  ['backup: none and 1 KiB at revision 7 (hash ab)', target({ snapshot })],
   ['cluster: the default and 300 nodes', (run) => ({ ...run, cluster: { nodes: 300 } })],
   ['duration: 3 s and 4 s', (run) => ({ ...run, durationS: 4 })],
 ])('names a difference in the %s', (difference, change) => {

@@ -46,7 +46,7 @@ const TIMELINES: Record<string, Timeline> = {
   'a named neighbour': shared(170 * MIB),
   'an unknown neighbour': shared(0),
   'a doubtful disk': always({ syncs: UNDECIDED_SYNCS }),
-  'a throttled member with slow syncs': always({ ...SLOW, ...process({ throttledS: 0.8 }) }),
+  'a throttled member with slow syncs': always({ ...SLOW, ...process({ waitedS: 0, throttledS: 0.8 }) }),
   'a waiting member': always(process({ waitedS: 0.5, waits: 10 })),
   'a slow member elsewhere': always({ answerMs: 300, syncs: UNDECIDED_SYNCS }),
   'late heartbeats of a slow member': always({ answerMs: 200, lateHeartbeats: 1 }),

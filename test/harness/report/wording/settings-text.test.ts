@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { advise } from '../../../../src/harness/judge/run.ts';
+import { advised } from '../../../../src/harness/report/wording/run/result.ts';
 import { pasteText, SETTING_FORMATS } from '../../../../src/harness/report/wording/settings-text.ts';
 import { GIB, remote, rtt, withSettings } from '../../judge/advised.ts';
 import { defaultsOf, merged } from '../../judge/merged-settings.ts';
 
 const textFor = (format: (typeof SETTING_FORMATS)[number], rttMs: number, heartbeatIntervalMs = 100): string => {
   const settings = { heartbeatIntervalMs, electionTimeoutMs: 10 * heartbeatIntervalMs, quotaBackendBytes: 64 * GIB };
-  return pasteText(advise(withSettings(remote, settings), rtt(rttMs)).recommendations, format);
+  return pasteText(advised(withSettings(remote, settings), rtt(rttMs)).recommendations, format);
 };
 
 describe('settings to paste', () => {
@@ -25,7 +25,7 @@ describe('settings to paste', () => {
 
   it('have both timeouts if one changes, and none if one is unknown', () => {
     expect(textFor('flags', 170)).toBe('--heartbeat-interval=100\n--election-timeout=1700\n');
-    const { recommendations } = advise(withSettings(remote, { heartbeatIntervalMs: 100 }), rtt(600));
+    const { recommendations } = advised(withSettings(remote, { heartbeatIntervalMs: 100 }), rtt(600));
     expect(pasteText(recommendations, 'flags')).not.toMatch(/^--/m);
   });
 
@@ -55,6 +55,6 @@ describe('a healthy cluster', () => {
       quotaBackendBytes: 2 * GIB,
       snapshotCount: 10_000,
     });
-    expect(pasteText(advise(run, rtt(rttMs)).recommendations, 'k3s')).toMatch(/^# Change nothing/);
+    expect(pasteText(advised(run, rtt(rttMs)).recommendations, 'k3s')).toMatch(/^# Change nothing/);
   });
 });

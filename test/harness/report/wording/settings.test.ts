@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { runRecommendations } from '../../../../src/harness/report/wording/settings.ts';
 import type { Facts, Run } from '../../../../src/harness/results/run/index.ts';
-import { bundled, GIB, remote, rtt, slowDisk, text, withSettings } from '../../judge/advised.ts';
+import { bundled, GIB, remote, rtt, slowDisk, withSettings } from '../../judge/advised.ts';
 
 const worded = (run: Run, name: string, facts: Facts = {}) =>
   runRecommendations({ run, facts }).find(({ setting }) => setting === name)!;
@@ -28,5 +28,6 @@ it.each<[string, RegExp, Run, Facts?]>([
   ['auto-compaction-retention', /compacts the history every 5 min\n.*needs this setting; 60 min/, remote],
   ['snapshot-count', /^etcd keeps up to 100,000 entries.*\n.*reached in/, withSettings(remote, { snapshotCount: 1e5 })],
 ])('explains the %s with %s', (name, words, run, facts) => {
-  expect(text(worded(run, name, facts))).toMatch(words);
+  const texts = worded(run, name, facts).because.map(({ text }) => text);
+  expect(texts.join('\n')).toMatch(words);
 });
