@@ -28,22 +28,25 @@ it.each([
 ] as const)('disk %s and one load %s: exit code %d', (disk, load, exitCode) => {
   const probe = buildProbe({ changes: { verdict: disk } });
   const runs = (['pass', load] as const).map((verdict) =>
-    buildRun({ durationS: 2, changes: { disk: probe, ...LOADS[verdict] } }),
+    runResult(buildRun({ durationS: 2, changes: { disk: probe, ...LOADS[verdict] } })),
   );
   expect(exitCodeOf(assessmentDecision(runs).verdict, false)).toBe(exitCode);
 });
 
 it.each([
-  [95, 'pass'],
+  [95, 'inconclusive'],
   [20, 'fail'],
-])('slow answers of members that use %d %% of their CPUs leave a good disk a %s', (cpuPercent, verdict) => {
-  const run = buildRun({ durationS: 2, changes: { disk: buildProbe() } });
-  const samples = [1, 2].map((t) => ({ t, member: 'm1', metrics: { cpuPercent } }));
-  const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 0.001 } as const];
-  expect(assessmentDecision([runResult({ ...run, samples, profile: { ...run.profile, thresholds } })]).verdict).toBe(
-    verdict,
-  );
-});
+])(
+  'slow answers of members that use %d %% of their CPUs make an assessment of a good disk: %s',
+  (cpuPercent, verdict) => {
+    const run = buildRun({ durationS: 2, changes: { disk: buildProbe() } });
+    const samples = [1, 2].map((t) => ({ t, member: 'm1', metrics: { cpuPercent, cpuDeniedPercent: 0 } }));
+    const thresholds = [{ metric: 'total.responseMs.p99', comparison: '<', value: 0.001 } as const];
+    expect(assessmentDecision([runResult({ ...run, samples, profile: { ...run.profile, thresholds } })]).verdict).toBe(
+      verdict,
+    );
+  },
+);
 
 it('starts as many members as the CPUs allow, warms them up, and exits with the code of the verdict that it prints', async () => {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-assess-'));
