@@ -113,7 +113,10 @@ function judgeWriteWait(subject: Subject, { thresholds, confidence }: Limits): F
 
 /** A time that is unknown was at least that of the syncs, and can have been so long that their stalls are rare. */
 function ticksOf({ atLeastMs, atMostMs, spanS }: HeldUp, syncs: Latency | undefined): { slow: Bounds; count: number } {
-  const spanMs = Math.max(WAIT_TICK_MS, 1000 * (spanS ?? 0), syncs ? totalMs(syncs)[0] : 0);
+  const syncingMs = syncs
+    ? Math.max(totalMs(syncs)[0], (syncs.count * DEFAULT_THRESHOLDS.implausibleSync.value) / 1000)
+    : 0;
+  const spanMs = Math.max(WAIT_TICK_MS, 1000 * (spanS ?? 0), syncingMs);
   const slow: Bounds = [spanS === undefined ? 0 : atLeastMs / WAIT_TICK_MS, Math.min(spanMs, atMostMs) / WAIT_TICK_MS];
   return { slow, count: spanMs / WAIT_TICK_MS };
 }

@@ -5,7 +5,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { heldUpMs, totalMs } from './bounds.ts';
 import { judgeDisk, type Limits, thresholdsFor } from './checks.ts';
 import { highestP99Ms, latencyOfTimes, leastMedianMs, leastSamples, p99Bounds, percentileMs } from './fio-times.ts';
-import { FINEST_SAMPLES, type FioTimes, withPercentileAt } from './fio-times.ts';
+import { FINEST_SAMPLES, type FioTimes, mostMsOver, withPercentileAt } from './fio-times.ts';
 import { SLOW_SHARE, sureVerdict } from './percentile.ts';
 import type { DiskCheck, Doubt } from './shapes.ts';
 import type { Window } from './windows.ts';
@@ -80,13 +80,13 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
 
 /** In a job of a few seconds, one stall is more than 1 % of the time. It tests the write wait only if enough time would fail too. */
 function judgeWriteWait(times: FioTimes, samples: number, { durationMs = 0 }: FioJob, limits: Limits): DiskCheck[] {
-  const [syncs, limitMs] = [
-    latencyOfTimes(withPercentileAt(times, Infinity), samples),
-    limits.thresholds.writeWait.value,
-  ];
+  const syncs = latencyOfTimes(withPercentileAt(times, Infinity), samples);
+  const limitMs = limits.thresholds.writeWait.value;
   // fio syncs without a pause.
   const [spanMs, enoughMs] = [Math.max(durationMs, totalMs(syncs)[0]), limitMs / SLOW_SHARE];
-  const [atLeastMs, atMostMs] = heldUpMs(syncs, limitMs, spanMs);
+  const [atLeastMs, byStepsMs] = heldUpMs(syncs, limitMs, spanMs);
+  // A write waits for two syncs.
+  const atMostMs = Math.min(byStepsMs, Math.max(atLeastMs, 2 * mostMsOver(times, samples, limitMs / 2)));
   const checks = judgeDisk([{ heldUp: { atLeastMs, atMostMs, spanS: Math.max(spanMs, enoughMs) / 1000 } }], limits);
   return checks.filter(({ verdict }) => spanMs >= enoughMs || verdict === 'fail');
 }

@@ -81,7 +81,8 @@ const LONG_LOAD_S = 60;
 
 function withRemedy(check: DiskCheck, { disk, target, durationS }: MeasuredRun): DiskCheck {
   if (!OWN_DOUBTS.includes(check.doubt) || check.doubt === 'not-measured') return check;
-  if (disk === undefined && target.diskModel === undefined) return { ...check, remedy: 'time-each-sync' };
+  const isUntimed = disk === undefined || (check.id === 'write-wait' && check.doubt === 'bucket');
+  if (isUntimed && target.diskModel === undefined) return { ...check, remedy: 'time-each-sync' };
   const isShort = lacksSamples(check) && durationS < LONG_LOAD_S - 1;
   return isShort ? { ...check, remedy: 'longer-load' } : { ...check, hasNoReserve: true };
 }
