@@ -14,7 +14,7 @@
       <failure message="The cluster had 1 unplanned leader election."/>
     </testcase>
     <testcase classname="etcdmark.ci-200-jobs" name="server.writeWaitMs.p99" time="0">
-      <skipped message="Write wait over 150 ms: up to 18% of the time (must be at most 1%). That is inconclusive, because a histogram does not show how long writes waited. It has no reserve for this load. Find what else uses the disk or its host, or use another disk."/>
+      <skipped message="Write wait over 150 ms: up to 18% of the time (must be at most 1%). That is inconclusive, because a histogram does not show how long writes waited. To time each sync, run etcdmark probe on the disk of that member."/>
     </testcase>
     <testcase classname="etcdmark.ci-200-jobs" name="total.completedShare" time="0"/>
     <testcase classname="etcdmark.ci-200-jobs" name="total.errorShare" time="0"/>

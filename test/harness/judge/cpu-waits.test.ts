@@ -58,9 +58,9 @@ it.each<[string, number, Wait[][]]>([
   [
     'the longest second of a member that catches up',
     300,
-    [waits({ ranS: 0.59, stolenS: 0.3 }), waits({ stolenS: 0.2 }, 2)],
+    [waits({ ranS: 0.59, throttledS: 0.3 }), waits({ stolenS: 0.2 }, 2)],
   ],
-  ['both seconds of a member that does not', 500, [waits({ ranS: 0.61, stolenS: 0.3 }), waits({ stolenS: 0.2 }, 2)]],
+  ['both seconds of a member that does not', 500, [waits({ ranS: 0.61, throttledS: 0.3 }), waits({ stolenS: 0.2 }, 2)]],
   ['all the time of a saturated member', 2000, [1, 2].map((t) => waits({ isSaturated: true }, t))],
   ['nothing of a member that only works', 0, [1, 2].map((t) => waits({ ranS: 1 }, t))],
   ['one second of a long sample', 200, [waits({ stolenS: 2 }, 10, 10)]],

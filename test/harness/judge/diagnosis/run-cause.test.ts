@@ -49,9 +49,9 @@ it.each([
   expect(ms[place]).toBe(Math.max(...Object.values(ms).map((one = 0) => one)));
 });
 
-it('with follower-disks, the longest wait is at the wal, apart from run-queue waits of an unknown kind', () => {
-  const { ms } = timeSpent(without(recorded('follower-disks'), /^cpu/), ['total.responseMs.p99']);
-  expect(ms.wal).toBe(Math.max(...Object.values(ms).map((one = 0) => one)));
+it('with follower-disks, writes wait longer for the WAL than for the network, reads or the generator', () => {
+  const { wal, network = 0, read = 0, generator = 0 } = timeSpent(recorded('follower-disks'), ['total.responseMs.p99']).ms;
+  expect(wal).toBeGreaterThan(Math.max(network, read, generator));
 });
 
 describe('slow links are no cause', () => {
