@@ -33,6 +33,8 @@ export interface PairOptions {
   readonly baseline: TargetSpec;
   readonly candidate: TargetSpec;
   readonly plan: GatePlan;
+  /** For each side. */
+  readonly generators?: number;
   readonly allowKubernetes: boolean;
   readonly clock: Clock;
   readonly random: Random;
@@ -70,7 +72,8 @@ export class PairMeter {
 
   constructor(options: PairOptions) {
     this.options = options;
-    this.loads = [new SliceLoads(options.clock), new SliceLoads(options.clock)];
+    const { clock, generators: workers } = options;
+    this.loads = [new SliceLoads(clock, { workers }), new SliceLoads(clock, { workers })];
     options.signal.addEventListener('abort', this.onAbort);
   }
 

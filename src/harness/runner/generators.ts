@@ -1,5 +1,4 @@
 /** The processes that send a load and hold its watches: of a run, of the slices of a gate, or of the calibration. */
-import { availableParallelism } from 'node:os';
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
@@ -18,11 +17,6 @@ export const START_AFTER_MS = 200;
 /** Connections per generator. etcd's own request timeout is 5 s plus two election timeouts, so etcd has given up by `timeoutMs`. */
 export const CONNECT_DEFAULTS = { connections: 8, timeoutMs: 10_000 };
 
-/** One generator process for every two CPUs. The other CPUs are for the target. */
-function defaultWorkers(): number {
-  return Math.max(1, Math.floor(availableParallelism() / 2));
-}
-
 /** With an auth token if the target has a user. etcd's simple tokens do not expire while they are used. */
 export async function connectOptionsOf(
   { endpoints, listed, connection: { tls, user } }: Target,
@@ -34,7 +28,7 @@ export async function connectOptionsOf(
 }
 
 export interface Placement {
-  /** Generator processes on this machine. Default: one for every two CPUs. */
+  /** Generator processes on this machine. */
   readonly workers?: number | undefined;
   /** Generators on other machines, instead of those on this one. */
   readonly remote?: RemoteGenerators | undefined;
@@ -57,10 +51,10 @@ export class Generators {
   private readonly watchers: Generator[] = [];
   private prepared: (Load & { keyspace: Keyspace; watchers: Generator[] }) | undefined;
 
-  constructor(clock: Clock, { workers, remote }: Placement = {}, onSecond?: (record: SecondRecord) => void) {
+  constructor(clock: Clock, { workers = 1, remote }: Placement = {}, onSecond?: (record: SecondRecord) => void) {
     this.clock = clock;
     this.places = remote?.places;
-    const length = this.places?.length ?? workers ?? defaultWorkers();
+    const length = this.places?.length ?? workers;
     this.senders = Array.from({ length }, (_, i) => new Generator(onSecond, this.places?.[i]?.start));
   }
 
@@ -73,7 +67,7 @@ export class Generators {
     const shards = this.senders.length;
     const mostInFlight = Math.ceil((load.mostInFlight ?? Infinity) / shards);
     const task = { ...load, kind: 'load', shards, mostInFlight } as const;
-    await Promise.all(this.senders.map((one, shard) => one.prepare({ ...task, shard, preloaded: preloaded?.[shard] })));
+    await Promise.all(this.senders.map((one, shard) => one.prepare({ ...task, shard, preloaded })));
     this.prepared = { ...load, keyspace: keyspaceOf(load.profile, load.prefix, load.seed), watchers: [] };
   }
 

@@ -45,3 +45,5 @@ export type { Progress } from './collect.ts';
 export type { RunProfileOptions } from './run-profile.ts';
 export type { RunParts } from './summarize.ts';
 export { assertWatchesFit, hasLaggingWatches } from './watches.ts';
+export { generatorsFor } from './generator-count.ts';
+export { CONNECT_DEFAULTS } from './generators.ts';

@@ -25,6 +25,7 @@ import { assertActionsAllowed, runActions } from './actions.ts';
 import type { ClientKind } from './client/index.ts';
 import { type Progress, progressAt } from './collect.ts';
 import { finalAudit } from './final-audit.ts';
+import { generatorsFor } from './generator-count.ts';
 import { connectOptionsOf, Generators, type Placement, type Reports, START_AFTER_MS } from './generators.ts';
 import { measuredPace } from './measured-pace.ts';
 import { type Sampler, startSampler } from './metrics/sampler.ts';
@@ -226,7 +227,8 @@ class ProfileRun {
     const { target, seed, clock, client } = options;
     const connect = await connectOptionsOf(target, control, client);
     const mayCompact = options.allowCompaction ?? target.kind !== 'endpoints';
-    this.generators = new Generators(clock, options, (record) => this.onSecond(record));
+    const { remote, workers = remote ? undefined : generatorsFor([profile]) } = options;
+    this.generators = new Generators(clock, { workers, remote }, (record) => this.onSecond(record));
     await this.generators.prepareLoad({ connect, profile, seed, prefix, mayCompact, mostInFlight: MOST_IN_FLIGHT });
     await this.generators.openWatches(control, target.version);
     return this.generators;

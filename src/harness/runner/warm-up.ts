@@ -28,7 +28,7 @@ export async function warmUp(target: Target, options: WarmUpOptions): Promise<st
   const { clock, signal, warmUpS = DURATION_S } = options;
   const profile = frequentRequests(warmUpS);
   try {
-    await runProfile({ profile, target, seed: 1, client: 'lean', prefix: PREFIX, clock, signal });
+    await runProfile({ profile, target, seed: 1, client: 'lean', prefix: PREFIX, workers: 1, clock, signal });
     // The history of a backup is for the compaction under load.
     if (target.snapshot === undefined) await withControl(target.connection, compactHistory);
     return undefined;

@@ -142,7 +142,7 @@ async function assess(
     onProbe?.(disk);
   }
   signal.throwIfAborted();
-  const ceilingPerS = await measureCeiling(args, context);
+  const ceilingPerS = await measureCeiling(profiles, args, context);
   const runs: Run[] = [];
   for (const profile of profiles) {
     if (signal.aborted) break;

@@ -36,7 +36,7 @@ async function compare(
   const facts = await peerFacts(args, context);
   const specs = models.map((diskModel) => ({ ...spec, diskModel }));
   for (const each of specs) await checkLoad([profile], each, args);
-  const ceilingPerS = await measureCeiling(args, context);
+  const ceilingPerS = await measureCeiling([profile], args, context);
   const disks: DiskResult[] = [];
   for (const [i, each] of specs.entries()) {
     if (signal.aborted) break;

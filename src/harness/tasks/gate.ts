@@ -21,12 +21,13 @@ import { SIDES, type GateDocument, type Side } from '../results/gate.ts';
 import { defaultRules, METRIC_NAMES } from '../judge/gate/metrics.ts';
 import type { ResultOf } from '../report/index.ts';
 import { clusterField, formatBytes } from '../results/run/index.ts';
-import { assertEndpointsSafe, preloadedBytes, withRoomFor } from '../runner/index.ts';
+import { assertEndpointsSafe, generatorsFor, preloadedBytes, withRoomFor } from '../runner/index.ts';
 import { storeProfiles } from '../store/profiles.ts';
 import { commandText, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from './live-etcd.ts';
-import { memberBytes } from './load-checks.ts';
+import { assertOpenFilesSuffice, memberBytes } from './load-checks.ts';
+import { GENERATORS_OPTION } from './load-options.ts';
 import { option, measuredSeconds, seed, text, toggle, type Option, type Values } from './options.ts';
 import { assertStartable, forStartedMembers, withSnapshot, type WithBackup } from './started-members.ts';
 import { MEMBER_OPTIONS, memberSpec } from './target-options.ts';
@@ -51,6 +52,7 @@ export const GATE_OPTIONS = {
     databaseBytes: `${formatBytes(DEFAULT_DATABASE_BYTES)}; 0 for none`,
   }),
   ...MEMBER_OPTIONS,
+  generators: GENERATORS_OPTION,
   budgetS: option(
     '--time-budget',
     measuredSeconds,
@@ -123,6 +125,8 @@ async function gateOf(
   const { rulesFor, notes } = rulesOf(args, plan, context);
   assertMeasurable(rulesFor(METRIC_NAMES), parsed);
   assertSpace(parsed, plan);
+  const generators = args.generators ?? generatorsFor(plan.scenarios.map(({ profile }) => profile));
+  assertOpenFilesSuffice(generators);
   const baseline = await withBinary(withFlags(parsed[0], plan), args, context);
   const candidate = await withBinary(withFlags(parsed[1], plan), args, context);
   for (const side of [baseline, candidate]) {
@@ -135,6 +139,7 @@ async function gateOf(
     baseline,
     candidate,
     plan,
+    generators,
     rulesFor,
     budgetS: args.budgetS,
     allowKubernetes: args.allowKubernetes,

@@ -1,13 +1,14 @@
 /** Checks before a load starts, while nothing loads the machine yet. */
+import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { checkTarget, freeBytesOf, type TargetSpec } from '../cluster/index.ts';
 import { settingsOf } from '../cluster/spawned.ts';
 import { formatBytes } from '../results/run/index.ts';
-import { assertEndpointsSafe, assertWatchesFit } from '../runner/index.ts';
+import { assertEndpointsSafe, assertWatchesFit, CONNECT_DEFAULTS, generatorsFor } from '../runner/index.ts';
 import { prepareRunRoot } from '../store/run-directory.ts';
-import { dryRun, type Profile } from '../workload/index.ts';
+import { dryRun, fitProfile, type Profile } from '../workload/index.ts';
 import { specFor, type LoadArguments } from './load-options.ts';
 import { checkNeighbour } from './neighbour.ts';
 import { assertStartable } from './started-members.ts';
@@ -30,7 +31,10 @@ export async function checkLoad(
   load: LoadArguments & Places,
 ): Promise<void> {
   const { databaseBytes = 0 } = load;
-  if (load.hosts === undefined && load.kubernetes !== true) for (const profile of profiles) assertWatchesFit(profile);
+  if (load.hosts === undefined && load.kubernetes !== true) {
+    for (const profile of profiles) assertWatchesFit(profile);
+    assertOpenFilesSuffice(load.generators ?? generatorsFor(profiles.map((one) => fitProfile(one, load))));
+  }
   const neighbourBytes = checkNeighbour(spec, load);
   if (load.output !== undefined) await prepareRunRoot(load.output);
   await checkTarget(spec);
@@ -69,4 +73,20 @@ export async function checkLoad(
 export function memberBytes(writtenBytes: number): number {
   const logBytes = Math.min(writtenBytes, KEPT_SEGMENTS * SEGMENT_BYTES);
   return RESERVED_SEGMENTS * SEGMENT_BYTES + logBytes + writtenBytes;
+}
+
+/** What this process and a member keep open without any client. Source: assumed; twice what they use under the default loads. */
+const OWN_FILES = 100;
+
+/** Members inherit the limit, and one without a free descriptor accepts connections but never answers. */
+export function assertOpenFilesSuffice(generators: number): void {
+  // Node.js has no getrlimit. `unlimited` is no number, and so is never too low.
+  const limit = parseInt(spawnSync('/bin/sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).stdout);
+  // One more process holds the watches.
+  const needed = OWN_FILES + (generators + 1) * CONNECT_DEFAULTS.connections;
+  if (!(limit < needed)) return;
+  const fewer = generators > 1 ? ', or use fewer --generators' : '';
+  throw new OperationError(
+    `a process may open only ${limit} files, but the load needs about ${needed}: raise that with ulimit -n ${needed}${fewer}`,
+  );
 }

@@ -28,6 +28,7 @@ import {
 import {
   calibrate,
   fillDatabase,
+  generatorsFor,
   measureRun,
   profileNames,
   preloadedBytes,
@@ -73,6 +74,12 @@ export type LoadArguments<Table extends OptionTable = typeof LOAD_OPTIONS & type
   readonly output: string | undefined;
 } & WithBackup;
 
+export const GENERATORS_OPTION = option(
+  '--generators',
+  wholeNumber(1, 256),
+  'Processes that send the load (default: as many as it needs)',
+);
+
 export const LOAD_OPTIONS = {
   durationS: option('--duration', measuredSeconds, 'Stretch or shorten the load to this time, such as 30s'),
   rateScale: option('--rate-scale', positiveNumber, 'Multiply every rate of the profile by this factor'),
@@ -83,11 +90,7 @@ export const LOAD_OPTIONS = {
     'Client that sends the load; grpc-js is the standard one, for a cross-check',
     'lean',
   ),
-  generators: option(
-    '--generators',
-    wholeNumber(1, 256),
-    'Processes that send the load (default: one for every two CPUs)',
-  ),
+  generators: GENERATORS_OPTION,
   allowKubernetes: toggle('--allow-kubernetes', 'Allow load on a cluster that holds Kubernetes data'),
   allowCompaction: toggle('--allow-compaction', 'Compact the history of the endpoints, as kube-apiserver does'),
   output: option('--output', text('DIRECTORY'), 'Directory for the stored results', 'reports/runs'),
@@ -189,13 +192,15 @@ async function fill(target: Target, sizeBytes: number, { clock, signal, progress
   log.info('filled the database', { sizeBytes, tookS: elapsedS() });
 }
 
-/** Measures how many requests per second the load generator can send from this machine. */
+/** Measures how many requests per second the generators of each of these loads can at least send from this machine. */
 export async function measureCeiling(
-  { client, generators: workers }: LoadArguments,
+  profiles: readonly Profile[],
+  args: LoadArguments,
   { clock, progress, log }: TaskContext,
 ): Promise<number> {
   progress.update({ phase: 'calibrating the load generator', elapsedS: 0 });
-  const { ceilingPerS, cpuUsPerOp } = await calibrate({ client, clock, ...definedOf({ workers }) });
+  const workers = args.generators ?? Math.min(...profiles.map((one) => generatorsFor([fitProfile(one, args)])));
+  const { ceilingPerS, cpuUsPerOp } = await calibrate({ client: args.client, clock, workers });
   log.info('calibrated the load generator', { ceilingPerS, cpuUsPerOp });
   return ceilingPerS;
 }

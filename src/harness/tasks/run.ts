@@ -106,7 +106,7 @@ async function runLoad(
   const agents = isRemote ? await startGeneratorHosts(args, context) : undefined;
   try {
     const remote = agents && (await generatorsOn(agents.agents, args.generators ?? agents.agents.length, clock));
-    const ceilingPerS = isRemote ? undefined : await measureCeiling(args, context);
+    const ceilingPerS = isRemote ? undefined : await measureCeiling([profile], args, context);
     const phase = spec.kind === 'endpoints' ? 'connecting' : `starting members: ${spec.members}`;
     progress.update({ phase, elapsedS: 0 });
     const load = { profile, spec, ceilingPerS, facts, prefix: args.prefix, remote, findKnee };

@@ -5,7 +5,7 @@
 import { type Random, seededRandom } from '../../common/base/random.ts';
 import { measuredMs } from './compose.ts';
 import { hashText } from './keyspace.ts';
-import { NO_OBJECT, type Operation, type Starts } from './model.ts';
+import type { Operation, Starts } from './model.ts';
 import { hasRounds, type Source, recordOf } from './models.ts';
 import type { Profile } from './profile.ts';
 import { type Arrivals, endsOf, type Phase } from './schema.ts';
@@ -17,6 +17,8 @@ export interface ClosedLoop {
   readonly clients: number;
   /** The times that the rate limit allows; undefined if there is no limit. */
   readonly limit: ArrivalStream | undefined;
+  /** Without a rate limit, a client sends while the level of the phases is above this. */
+  idleUpTo(client: number): number;
   next(atMs: number): Operation;
 }
 
@@ -43,63 +45,13 @@ export function planOperations(profile: Profile, seed: number): OperationPlan {
         : ownStarts(starts, profile.warmup, durationMs);
     const draw = operationsOf(profile, source, index, random);
     if (source.arrivals.kind === 'closed') {
-      closed.push({ source: index, clients: source.arrivals.clients, limit: arrivals, next: draw });
+      const { clients } = source.arrivals;
+      closed.push({ source: index, clients, limit: arrivals, idleUpTo: (client) => client / clients, next: draw });
     } else if (arrivals !== undefined) {
       open.push({ arrivals, draw, atMs: arrivals() });
     }
   });
   return { durationMs, levels: levelsOf(profile.warmup, profile.phases), next: () => earliest(open), closed };
-}
-
-/**
- * The part of a plan that one of `shards` generators runs. One generator sends all writes of an object, so that it knows the
- * object's revision.
- */
-export function shardOfPlan(plan: OperationPlan, profile: Profile, shard: number, shards: number): OperationPlan {
-  if (shards === 1) return plan;
-  const owned = profile.sources.map((source) => ownedObjects(profile, source));
-  const isMine = ({ source, sequence, object }: Operation): boolean =>
-    (owned[source] === undefined ? sequence : object) % shards === shard;
-  return {
-    ...plan,
-    next: () => {
-      for (let operation = plan.next(); operation !== undefined; operation = plan.next()) {
-        if (isMine(operation)) return operation;
-      }
-      return undefined;
-    },
-    closed: plan.closed.flatMap((loop) => {
-      const senders = Math.min(shards, loop.clients, owned[loop.source] ?? Infinity);
-      if (shard >= senders) return [];
-      return {
-        ...loop,
-        clients: Math.ceil((loop.clients - shard) / senders),
-        limit: loop.limit === undefined ? undefined : everyNth(loop.limit, shard, senders),
-        next: (atMs: number): Operation => {
-          let operation = loop.next(atMs);
-          while (!isMine(operation)) operation = loop.next(atMs);
-          return operation;
-        },
-      };
-    }),
-  };
-}
-
-/** How many objects the generators divide among them. Undefined for a source that only reads. The compactor has one key. */
-function ownedObjects({ objects }: Profile, source: Source): number | undefined {
-  if (source.model === 'compact') return 1;
-  const picker = recordOf(source).picks(source);
-  if (!('object' in source) || picker === NO_OBJECT || source.model === 'get') return undefined;
-  return picker.isAmongCount ? objects[source.object]!.count : Infinity;
-}
-
-function everyNth(stream: ArrivalStream, shard: number, shards: number): ArrivalStream {
-  let skip = shard;
-  return () => {
-    for (; skip > 0; skip--) stream();
-    skip = shards - 1;
-    return stream();
-  };
 }
 
 /** How many operations an open-loop source has on average, without planning them. */
@@ -150,7 +102,7 @@ function operationsOf(profile: Profile, source: Source, index: number, random: R
 }
 
 /** Returns the time of the next arrival, counted from the start of the profile; undefined after the last one. */
-type ArrivalStream = () => number | undefined;
+export type ArrivalStream = () => number | undefined;
 
 /** The arrivals of an open loop, or the times that the rate limit of a closed loop allows; undefined without a limit. */
 export function arrivalStream(arrivals: Arrivals, levels: Levels, random: Random): ArrivalStream | undefined {
@@ -266,6 +218,10 @@ export function levelsOf(warmupMs: number, phases: readonly Phase[]): Levels {
     phases.map((phase) => ({ durationMs: phase.duration, ...endsOf(phase) })),
   );
   return levelsFrom(spans.filter((span) => span.durationMs > 0));
+}
+
+export function peakLevel(phases: readonly Phase[]): number {
+  return Math.max(0, ...phases.flatMap((phase) => Object.values(endsOf(phase))));
 }
 
 /** Level 1 all the time. */

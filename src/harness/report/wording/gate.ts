@@ -109,7 +109,7 @@ const STEP: Wording<NextStep, string> = {
   look: () => 'Look at it: this metric only warns',
   bisect: ({ profile }) =>
     `To find the commit, let git bisect run this gate with ${profile === undefined ? '' : `--profile ${shellWord(profile)} `}--bisect`,
-  generator: () => 'Use a machine with more CPUs, or set action: warn in --rules',
+  generator: () => 'Use more --generators on a machine with more CPUs, or set action: warn in --rules',
   'one-sided': () => 'Set up both sides alike, or set action: off in --rules',
   quieter: () => 'Use a quieter machine, or raise smallestEffect in the rules',
   longer: ({ minutes }) => `Measure longer: --time-budget ${minutes}m`,

@@ -164,7 +164,7 @@ export class Driver {
     const { loop, number, intendedMs } = client;
     const { startMs, plan } = this.options;
     const atMs = intendedMs - startMs;
-    if (loop.limit !== undefined || number < loop.clients * plan.levels.levelAt(atMs)) {
+    if (loop.limit !== undefined || loop.idleUpTo(number) < plan.levels.levelAt(atMs)) {
       this.start(loop.next(atMs), intendedMs, dueMs, client);
     } else if (atMs < plan.durationMs) {
       // A microsecond later, because rounding could otherwise put the client before the change.

@@ -18,8 +18,8 @@ export interface LoadTaskConfig {
   readonly seed: number;
   /** For another schedule on the same keys. */
   readonly planSeed?: number;
-  /** The ledger of an earlier task that has written the preload. */
-  readonly preloaded?: LedgerReport | undefined;
+  /** The ledgers of the earlier tasks that have written the preload. */
+  readonly preloaded?: readonly LedgerReport[] | undefined;
   readonly prefix: ByteString;
   readonly shard: number;
   readonly shards: number;

@@ -15,6 +15,7 @@ import {
   planOperations,
   shardOfPlan,
   subjectOf,
+  writingShards,
 } from '../../workload/index.ts';
 import { type LoadCaller, type LoadClient, connectLoadClient } from '../client/index.ts';
 import { Driver } from './driver.ts';
@@ -114,8 +115,10 @@ class LoadTask {
 
   async prepare(): Promise<void> {
     const { profile, seed, shard, shards, preloaded } = this.config;
-    if (preloaded === undefined) await preload(this.client, this.context, this.config);
-    else adoptPreload(preloaded, this.context.ledger);
+    const writers = writingShards(profile, shards);
+    const isMine = (object: number): boolean => object % writers === shard;
+    if (preloaded === undefined) await preload(this.client, this.context, isMine);
+    else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);
     // Before the start, because planning a large rollout takes seconds.
     this.plan = shardOfPlan(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);
     const pacer = await startPacer(clock);
@@ -179,10 +182,10 @@ class LoadTask {
   }
 }
 
-function adoptPreload(preloaded: LedgerReport, ledger: Ledger): void {
+function adoptPreload(preloaded: LedgerReport, ledger: Ledger, isMine: (object: number) => boolean): void {
   for (const space of preloaded.shelves.keys()) {
     for (const { object, revision } of entriesOf(preloaded, space))
-      ledger.preloaded({ kind: 'create', space, object }, revision);
+      if (isMine(object)) ledger.preloaded({ kind: 'create', space, object }, revision);
   }
 }
 
@@ -190,12 +193,12 @@ function adoptPreload(preloaded: LedgerReport, ledger: Ledger): void {
 const PRELOAD_CONCURRENCY = 64;
 
 /** Creates this shard's part of the objects that must exist before the load starts. */
-async function preload(client: LoadClient, context: ModelContext, { shard, shards }: LoadTaskConfig): Promise<void> {
+async function preload(client: LoadClient, context: ModelContext, isMine: (object: number) => boolean): Promise<void> {
   const { keyspace, ledger } = context;
   const operation = { atMs: 0, source: 0, sequence: 0, chance: 0 };
   const subjects = keyspace.objects.flatMap((space) =>
     Array.from({ length: space.kind.preload }, (_, object) => object)
-      .filter((object) => object % shards === shard)
+      .filter(isMine)
       .map((object) => subjectOf(context, space, { ...operation, object }, object)),
   );
   let next = 0;

@@ -1,0 +1,34 @@
+/** How many generator processes a load needs, within what this machine and its cgroup allow. */
+import { hostFacts } from '../host/environment.ts';
+import { sum } from '../results/stats/index.ts';
+import { dryRun, levelsOf, peakLevel, type Profile } from '../workload/index.ts';
+
+/** Source: assumed from `npm run bench -- generator-cost`, so that a generator stays below half a CPU and is never late. */
+const GENERATOR_REQUESTS_PER_S = 10_000;
+/** Assumed: a client that never pauses gets an answer every 5 ms. */
+const CLIENT_REQUESTS_PER_S = 200;
+/** Such clients are answered in large batches, which cost a generator a tenth as much. Two then outrun any etcd. */
+const MOST_UNPACED_PER_S = 2 * GENERATOR_REQUESTS_PER_S;
+/** Assumed: a generator with its ledger, and as much again for each of the two sides of a gate and for its target. */
+const BYTES_PER_GENERATOR = 512 * 2 ** 20;
+
+export type Machine = Pick<ReturnType<typeof hostFacts>, 'cpuCount' | 'cpuLimit' | 'memoryBytes' | 'memoryLimitBytes'>;
+
+/** For the heaviest of these profiles, as they will be sent. Half of the CPUs stay for the target. */
+export function generatorsFor(profiles: readonly Profile[], machine: Machine = hostFacts()): number {
+  const { cpuCount = 1, cpuLimit, memoryBytes, memoryLimitBytes } = machine;
+  const cpus = Math.min(cpuCount, cpuLimit ?? Infinity);
+  const most = Math.floor(Math.min(cpus / 2, (memoryLimitBytes ?? memoryBytes) / BYTES_PER_GENERATOR));
+  if (most <= 1) return 1;
+  const needed = profiles.map((profile) => Math.ceil(peakRequestsPerS(profile) / GENERATOR_REQUESTS_PER_S));
+  return Math.min(most, Math.max(1, ...needed));
+}
+
+function peakRequestsPerS(profile: Profile): number {
+  const { load, durationMs } = levelsOf(profile.warmup, profile.phases);
+  const [peak, mean] = [peakLevel(profile.phases), load / durationMs];
+  const { sources } = dryRun({ profile, seed: 1 });
+  const unpaced = sum(sources, ({ clients = 0, requestsPerS }) => (requestsPerS === undefined ? clients : 0));
+  const paced = sum(sources, ({ clients, requestsPerS = 0 }) => (requestsPerS * peak) / (clients ? 1 : mean) || 0);
+  return paced + Math.min(MOST_UNPACED_PER_S, unpaced * CLIENT_REQUESTS_PER_S);
+}

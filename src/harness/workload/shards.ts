@@ -1,0 +1,72 @@
+/** Divides a plan among generators, so that any number of them sends the same load. */
+import { NO_OBJECT, type Operation } from './model.ts';
+import { recordOf, type Source } from './models.ts';
+import type { ArrivalStream, OperationPlan } from './plan.ts';
+import type { Profile } from './profile.ts';
+import { endsOf } from './schema.ts';
+
+/** The part that one of `shards` generators runs. One generator sends all writes of an object, so that it knows the object's revision. */
+export function shardOfPlan(plan: OperationPlan, profile: Profile, shard: number, shards: number): OperationPlan {
+  if (shards === 1) return plan;
+  const writers = writingShards(profile, shards);
+  const owned = profile.sources.map((source) => ownedObjects(profile, source));
+  const senders = profile.sources.map((source, i) =>
+    owned[i] === undefined ? Math.min(shards, steadyClients(profile, source)) : writers,
+  );
+  const isMine = ({ source, sequence, object }: Operation): boolean =>
+    (owned[source] === undefined ? sequence : object) % senders[source]! === shard;
+  return {
+    ...plan,
+    next: () => {
+      for (let operation = plan.next(); operation !== undefined; operation = plan.next()) {
+        if (isMine(operation)) return operation;
+      }
+      return undefined;
+    },
+    closed: plan.closed.flatMap((loop) => {
+      const step = Math.min(senders[loop.source]!, owned[loop.source] ?? Infinity);
+      if (shard >= step) return [];
+      return {
+        ...loop,
+        clients: Math.ceil((loop.clients - shard) / step),
+        limit: loop.limit === undefined ? undefined : everyNth(loop.limit, shard, step),
+        idleUpTo: (client: number): number => loop.idleUpTo(shard + client * step),
+        next: (atMs: number): Operation => {
+          let operation = loop.next(atMs);
+          while (!isMine(operation)) operation = loop.next(atMs);
+          return operation;
+        },
+      };
+    }),
+  };
+}
+
+/** How many generators divide the objects among them. One without a client of a closed loop would never write its objects. */
+export function writingShards(profile: Profile, shards: number): number {
+  const writing = profile.sources.filter((source) => ownedObjects(profile, source) !== undefined);
+  return Math.min(shards, ...writing.map((source) => steadyClients(profile, source)));
+}
+
+/** The clients of a closed loop that send in its quietest phase. A ramp only passes through lower levels. */
+function steadyClients({ phases }: Profile, { arrivals }: Source): number {
+  if (arrivals.kind !== 'closed') return Infinity;
+  const levels = arrivals.rate === undefined ? phases.map((phase) => Math.max(...Object.values(endsOf(phase)))) : [];
+  return Math.max(1, Math.floor(arrivals.clients * Math.min(1, ...levels.filter((level) => level > 0))));
+}
+
+/** How many objects the generators divide among them. Undefined for a source that only reads. The compactor has one key. */
+function ownedObjects({ objects }: Profile, source: Source): number | undefined {
+  if (source.model === 'compact') return 1;
+  const picker = recordOf(source).picks(source);
+  if (!('object' in source) || picker === NO_OBJECT || source.model === 'get') return undefined;
+  return picker.isAmongCount ? objects[source.object]!.count : Infinity;
+}
+
+function everyNth(stream: ArrivalStream, shard: number, shards: number): ArrivalStream {
+  let skip = shard;
+  return () => {
+    for (; skip > 0; skip--) stream();
+    skip = shards - 1;
+    return stream();
+  };
+}

@@ -1,0 +1,48 @@
+import { expect, it } from 'vitest';
+import { generatorsFor, type Machine } from '../../../src/harness/runner/generator-count.ts';
+import { loadProfile } from '../../../src/harness/runner/index.ts';
+import { PODS, profileOf } from '../workload/profiles.ts';
+
+const GIB = 2 ** 30;
+const LARGE: Machine = { cpuCount: 64, memoryBytes: 256 * GIB };
+
+const reads = (arrivals: object, phases?: object[]) =>
+  profileOf({
+    objects: { pod: PODS },
+    sources: [{ name: 'reads', model: 'get', object: 'pod', arrivals }],
+    ...(phases && { phases }),
+  });
+const HEAVY = reads({ kind: 'constant', rate: '75000/s' });
+
+it.each(['kubectl-apply-storm', 'event-flood', 'ci-200-jobs', 'steady-state', 'gate/one-writer'])(
+  '%s needs one generator',
+  (name) => expect(generatorsFor([loadProfile(name)], LARGE)).toBe(1),
+);
+
+it.each<[string, Partial<Machine>, number]>([
+  ['64 CPUs', {}, 8],
+  ['8 CPUs', { cpuCount: 8 }, 4],
+  ['one CPU', { cpuCount: 1 }, 1],
+  ['a cgroup of 4 CPUs', { cpuLimit: 4 }, 2],
+  ['a cgroup of half a CPU', { cpuLimit: 0.5 }, 1],
+  ['a cgroup of 1 GiB', { memoryLimitBytes: GIB }, 2],
+])('a heavy load with %s gets as many as fit', (_, machine, count) => {
+  expect(generatorsFor([loadProfile('event-flood'), HEAVY], { ...LARGE, ...machine })).toBe(count);
+});
+
+it('counts the rate of a burst, not the mean', () => {
+  const phases = [
+    { name: 'quiet', kind: 'hold', duration: '19s' },
+    { name: 'burst', kind: 'burst', duration: '1s', level: 25 },
+  ];
+  expect(generatorsFor([reads({ kind: 'constant', rate: '1000/s' }, phases)], LARGE)).toBe(3);
+});
+
+it.each([
+  [{ clients: 10 }, 1],
+  [{ clients: 10_000 }, 2],
+  [{ clients: 10_000, rate: '100/s' }, 1],
+  [{ clients: 10_000, rate: '45000/s' }, 5],
+])('a closed loop of %o gets %i', (loop, count) => {
+  expect(generatorsFor([reads({ kind: 'closed', ...loop })], LARGE)).toBe(count);
+});
