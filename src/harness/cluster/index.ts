@@ -41,7 +41,7 @@ const YOUNG_GENERATION = '--max-semi-space-size=2';
 /**
  * Node.js 20 compiles a function only after it has run for long, so a new member is slow at first. The first option makes it compile
  * after a third of that work. The second one lets a single thread do it, which leaves the processors to the requests. Later versions
- * compile faster by themselves, and refuse the first option. docs/decisions.md says why.
+ * compile faster by themselves, and refuse the first option.
  */
 const EARLY_COMPILER = process.versions.node.startsWith('20.') ? ['--interrupt-budget=20000', '--v8-pool-size=1'] : [];
 

@@ -78,6 +78,7 @@ export class RaftLog {
   /**
    * The commit index that may be applied and told to others. A membership change counts only after its commit index is
    * persisted: the members that it removes may be gone after that, and with them the only other proof of the commit.
+   * etcd does not sync it, and so calls removing one of two members unsafe. Here either of them may crash.
    */
   get safeCommit(): number {
     const persistedCommit = this.persisted.commit;

@@ -57,7 +57,7 @@ export async function takeOverEtcdDatabase(options: EtcdDatabaseOptions): Promis
   if (found?.kind !== 'file') return;
 
   log.info('importing the database of etcd', { path: database, 'size-bytes': found.sizeBytes, 'new-cluster': !hasLog });
-  const lock = lockDatabase(disk, database);
+  const lock = lockDatabase(disk, database, hasLog);
   const file = disk.open(database, 'read');
   try {
     if ((await checksumMatches(file, turn)) === false) {
@@ -85,11 +85,12 @@ export async function takeOverEtcdDatabase(options: EtcdDatabaseOptions): Promis
   log.info('imported the database of etcd, which is no longer needed', { 'kept-as': original });
 }
 
-/** A running etcd holds the lock of its database. */
-function lockDatabase(disk: Disk, database: string): ReturnType<Disk['lock']> {
+/** A running etcd holds the lock of its database. It also has a log, so a backup can be imported on a system without locks. */
+function lockDatabase(disk: Disk, database: string, hasLog: boolean): ReturnType<Disk['lock']> {
   try {
     return disk.lock(database);
   } catch (error) {
+    if (error instanceof DiskError && error.code === 'ENOLCK' && !hasLog) return { release: () => undefined };
     if (!(error instanceof DiskError) || error.code !== 'EBUSY') throw error;
     throw new OperationError(`a running etcd uses ${database}; stop it first`);
   }

@@ -1,7 +1,8 @@
 /**
  * The backend of real members, on LMDB. This thread reads, both from LMDB's memory map and from the writes that have
  * not reached the file yet. It collects writes in batches, and another thread (`lmdb-writer.ts`) writes and syncs each
- * batch as one transaction.
+ * batch as one transaction, with its Raft index, so that the two cannot disagree after a crash. LMDB's own asynchronous sync
+ * would write the pages on the main thread.
  *
  * Defragmentation and restoring a snapshot do not stop reads and writes. While the file is copied, batches wait in
  * memory, where reads find them. They are written once the new file is in use. Only opening the new file pauses the

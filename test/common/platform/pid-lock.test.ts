@@ -1,0 +1,41 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { lockByPid } from '../../../src/common/platform/pid-lock.ts';
+
+let directory: string;
+beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'pid-lock-'))));
+afterEach(() => rmSync(directory, { recursive: true }));
+
+function markOf(pid: number): string {
+  const file = join(directory, `locked-by-${pid}`);
+  writeFileSync(file, '');
+  return file;
+}
+
+it('is held once, until it is released', () => {
+  const lock = lockByPid(directory);
+  expect(() => lockByPid(directory)).toThrow('EBUSY');
+  lock.release();
+  lockByPid(directory).release();
+  expect(readdirSync(directory)).toEqual([]);
+});
+
+it('names a running process that holds it, and leaves its mark alone', () => {
+  markOf(process.ppid);
+  expect(() => lockByPid(directory)).toThrow(`process ${process.ppid} uses it`);
+  expect(readdirSync(directory)).toEqual([`locked-by-${process.ppid}`]);
+});
+
+it.each([
+  ['has ended', () => markOf(spawnSync('true').pid)],
+  ['ran before the machine started', () => utimesSync(markOf(process.ppid), 1, 1)],
+  ['had the same PID', () => markOf(process.pid)],
+])('is taken over from a process that %s', (_, leave) => {
+  leave();
+  writeFileSync(join(directory, 'wal'), '');
+  lockByPid(directory).release();
+  expect(readdirSync(directory)).toEqual(['wal']);
+});
