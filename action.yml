@@ -23,6 +23,9 @@ inputs:
   releases:
     description: Where versions of etcd are downloaded from, such as a mirror
     default: ''
+  live-etcd-at-risk:
+    description: "'true' allows the load on a disk that a running etcd uses, such as that of kind or k3s on the runner"
+    default: 'false'
   report:
     description: HTML file to write, with each change and its interval
     default: ''
@@ -38,9 +41,11 @@ outputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v4
+    - uses: actions/setup-node@v5
       with:
         node-version: 22
+        # The packages of the repository that is tested are not ours.
+        package-manager-cache: false
     - name: Build etcdmark
       shell: bash
       run: npm --prefix "$ETCDMARK" run -s setup
@@ -55,6 +60,7 @@ runs:
         if [ -n "$RULES" ]; then options+=(--rules "$RULES"); fi
         if [ -n "$ACCEPTED" ]; then options+=(--accepted "$ACCEPTED"); fi
         if [ -n "$RELEASES" ]; then options+=(--releases "$RELEASES"); fi
+        if [ "$LIVE_ETCD_AT_RISK" = true ]; then options+=(--live-etcd-at-risk); fi
         if [ -n "$REPORT" ]; then options+=(--report "$REPORT" --force); fi
         if [ -n "$HISTORY" ]; then options+=(--history "$HISTORY"); fi
         while read -r profile; do
@@ -83,6 +89,7 @@ runs:
         TIME_BUDGET: ${{ inputs.time-budget }}
         PROFILES: ${{ inputs.profiles }}
         RELEASES: ${{ inputs.releases }}
+        LIVE_ETCD_AT_RISK: ${{ inputs.live-etcd-at-risk }}
         REPORT: ${{ inputs.report }}
         HISTORY: ${{ inputs.history }}
         RULES: ${{ inputs.rules }}

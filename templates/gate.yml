@@ -22,6 +22,10 @@ spec:
     releases:
       description: Where versions of etcd are downloaded from, such as a mirror
       default: ''
+    live-etcd-at-risk:
+      description: Allows the load on a disk that a running etcd uses, such as that of kind or k3s on the runner
+      type: boolean
+      default: false
     stage:
       default: test
 ---
@@ -37,6 +41,7 @@ etcdmark-gate:
     GATE_RULES: $[[ inputs.rules ]]
     GATE_ACCEPTED: $[[ inputs.accepted ]]
     GATE_RELEASES: $[[ inputs.releases ]]
+    GATE_LIVE_ETCD_AT_RISK: '$[[ inputs.live-etcd-at-risk ]]'
   before_script:
     - git clone -q --depth 1 "$ETCDMARK" /tmp/etcdmark
     - npm --prefix /tmp/etcdmark run -s setup
@@ -46,6 +51,7 @@ etcdmark-gate:
       if [ -n "$GATE_RULES" ]; then set -- "$@" --rules "$GATE_RULES"; fi
       if [ -n "$GATE_ACCEPTED" ]; then set -- "$@" --accepted "$GATE_ACCEPTED"; fi
       if [ -n "$GATE_RELEASES" ]; then set -- "$@" --releases "$GATE_RELEASES"; fi
+      if [ "$GATE_LIVE_ETCD_AT_RISK" = true ]; then set -- "$@" --live-etcd-at-risk; fi
       while read -r profile; do
         if [ -n "$profile" ]; then set -- "$@" --profile "$profile"; fi
       done <<END

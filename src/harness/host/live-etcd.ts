@@ -1,7 +1,7 @@
 /** Finds the running etcds that use the same disk as a path, because a load there would slow them down. */
 import { realpathSync, statSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path/posix';
-import { disksUnder } from './block-devices.ts';
+import { type BlockDevice, disksUnder } from './block-devices.ts';
 import { listenersOf } from './listeners.ts';
 import { deviceOfMount, mountOf, mountOfOpenFile, mountsOf, type Mount } from './mounts.ts';
 import { isInOwnFolder } from './own-folder.ts';
@@ -51,7 +51,15 @@ export function findLiveEtcds(tree: Tree, path: string, deviceOf = deviceOnHost)
     else if (unknown) possible.push({ ...live, evidence: `${unknown.text}, possibly on this disk`, needsRoot });
   }
   const found = [...certain, ...possible].sort((a, b) => Number(a.isTemporary) - Number(b.isTemporary));
-  return [...found, ...membersOnPath(tree, path, deviceOf)];
+  return [...found, ...membersOnPath(tree, path, deviceOf), ...hiddenProcesses(tree)];
+}
+
+/** With hidepid, only root and one group see the processes of other users, such as the first one. Source: proc(5). */
+function hiddenProcesses(tree: Tree): LiveEtcd[] {
+  const { options = [] } = mountOf(mountsOf(tree, 'self'), '/proc') ?? {};
+  const isHidden = options.some((one) => /^hidepid=(?!0|off)/.test(one)) && programOf(tree, 1) === undefined;
+  const evidence = '/proc hides the processes of other users (hidepid), so an etcd may run on this disk';
+  return isHidden ? [{ evidence, needsRoot: true }] : [];
 }
 
 /** In k3s it cannot be changed. Source: k3s-io/k3s, issue 11203. */
@@ -106,12 +114,22 @@ function storageOf(tree: Tree, mount: Mount | undefined, device: number | undefi
   const names = [
     device === undefined ? [] : `device ${device}`,
     mount === undefined ? [] : `mount ${numberOf(mount)}`,
-    top === undefined ? [] : disksUnder(top).map(({ name }) => `disk ${name}`),
+    top === undefined ? [] : diskNames(tree, top),
     mount?.filesystem === 'zfs' ? `pool ${mount.source.split('/')[0]}` : [],
   ].flat();
   // Inside a container, the disk below its own files cannot be seen.
   const isHidden = mount?.filesystem === 'overlay' && top === undefined;
   return { names, isKnown: names.length > 0 && !isHidden };
+}
+
+/** A loop device writes to the disk under its file. */
+function diskNames(tree: Tree, top: BlockDevice, seen: readonly string[] = []): string[] {
+  return disksUnder(top).flatMap(({ name, kind, label: file }) => {
+    const mounts = kind === 'loop' && !seen.includes(name) ? mountsOf(tree, 'self') : [];
+    const mount = file === undefined ? undefined : mountOf(mounts, file);
+    const below = mount && deviceOfMount(tree, mounts, mount);
+    return [`disk ${name}`, ...(below ? diskNames(tree, below, [...seen, name]) : [])];
+  });
 }
 
 function numberOf(mount: Mount | undefined): string | undefined {

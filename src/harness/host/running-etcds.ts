@@ -24,7 +24,7 @@ const USUAL_WAL = /\/member\/wal\/[^/]+\.wal$/;
 export const ANY_WAL = /\/[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
 const DATABASE = /\/member\/snap\/db$/;
 
-/** A process with an open WAL is one, whatever its name. Without permission to read its open files, its name and its settings count. */
+/** A process with an open WAL is one, whatever its name. Without permission to read its open files, its name and its flags count. */
 export function runningEtcds(tree: Tree): RunningEtcd[] {
   return processesOf(tree).flatMap((pid): RunningEtcd[] => {
     const descriptors = descriptorsOf(tree, pid);
@@ -39,11 +39,22 @@ export function runningEtcds(tree: Tree): RunningEtcd[] {
       });
       return [{ pid, openFiles: [wal, database ?? []].flat(), ...directories }];
     }
-    if (descriptors.length > 0 || programOf(tree, pid) !== 'etcd') return [];
+    if (descriptors.length > 0 || !looksLikeEtcd(tree, pid)) return [];
     const settings = settingsOf(tree, { pid });
     const directories = definedOf({ dataDirectory: settings.get('data-dir'), walDirectory: settings.get('wal-dir') });
     return [{ pid, openFiles: [], ...directories }];
   });
+}
+
+/** Such as etcd-v3.4.23, but not this program or etcd's tools. */
+const ETCD_NAME = /^etcd(?!mark|ctl|utl)/;
+const ETCD_FLAG = /^--?(initial-cluster|(listen|advertise)-client-urls|(listen|initial-advertise)-peer-urls)(=|$)/;
+
+/** A wrapper such as `docker run` has those flags too, but only after other words. */
+function looksLikeEtcd(tree: Tree, pid: number): boolean {
+  const args = (tree.text(`/proc/${pid}/cmdline`) ?? '').split('\0').slice(1);
+  const hasFlags = args[0]?.startsWith('-') === true && args.some((arg) => ETCD_FLAG.test(arg));
+  return hasFlags || ETCD_NAME.test(programOf(tree, pid) ?? '');
 }
 
 export function processesOf(tree: Tree): number[] {

@@ -43,7 +43,11 @@ const ComponentSchema = z.tuple([
     spec: z.strictObject({
       inputs: z.record(
         z.string(),
-        z.strictObject({ description: z.string().optional(), default: z.string().optional() }),
+        z.strictObject({
+          description: z.string().optional(),
+          type: z.literal('boolean').optional(),
+          default: z.string().or(z.boolean()).optional(),
+        }),
       ),
     }),
   }),
@@ -131,6 +135,11 @@ describe('the GitHub action', () => {
     expect(result.summary).toContain(`${PROFILE_FLAGS}\n`);
   });
 
+  it.each(['true', 'false'])('passes live-etcd-at-risk: %s on', (value) => {
+    const { summary } = runAction(etcdmarkThatExits(0), { ...inputs, 'live-etcd-at-risk': value });
+    expect(String(summary.includes('--live-etcd-at-risk'))).toBe(value);
+  });
+
   it('runs a gate, and shows too little data as a warning', () => {
     const result = runAction(ROOT, {
       baseline: 'bundled',
@@ -152,10 +161,14 @@ describe('the GitLab component', () => {
       candidate: './etcd',
       etcdmark: 'unused',
       profiles: PROFILES,
+      ...(code === 3 && { 'live-etcd-at-risk': 'true' }),
     };
     const env = Object.entries(job.variables).map(([name, text]) => [
       name,
-      text.replace(/\$\[\[ inputs\.(.+?) \]\]/g, (_, input: string) => inputs[input] ?? spec.inputs[input]!.default!),
+      text.replace(
+        /\$\[\[ inputs\.(.+?) \]\]/g,
+        (_, input: string) => inputs[input] ?? String(spec.inputs[input]!.default),
+      ),
     ]);
     const script = job.script.join('\n').replaceAll('/tmp/etcdmark', etcdmarkThatExits(code));
     const { status } = spawnSync('sh', ['-ec', script], {
@@ -164,6 +177,7 @@ describe('the GitLab component', () => {
     });
     expect(status).toBe(code);
     expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(`${PROFILE_FLAGS} --junit`);
+    expect(readFileSync(join(place, 'gate.md'), 'utf8').includes('--live-etcd-at-risk')).toBe(code === 3);
     expect(job.allow_failure.exit_codes).toBe(3);
     expect(readFileSync(join(place, job.artifacts.paths[0]!), 'utf8')).toContain('--baseline etcd --candidate ./etcd');
   });

@@ -110,3 +110,44 @@ it('assumes an etcd if the path contains or is inside the directory of a member'
   expect(find('/v/member/wal', member, {})?.evidence).toContain('/v/member');
   expect(find('/w', member, {})).toBeUndefined();
 });
+
+describe('without root', () => {
+  it.each([
+    ['etcd-v3.4.23', './etcd-v3.4.23\0--data-dir=/data', 88],
+    ['kvstore', 'kvstore\0--data-dir=/data\0--listen-client-urls\0http://[::]:2379', 88],
+    ['etcdctl', 'etcdctl\0--data-dir=/data', undefined],
+    ['etcdmark', 'etcdmark\0--data-dir=/data', undefined],
+    ['consul', 'consul\0--data-dir=/data', undefined],
+    ['docker', 'docker\0run\0etcd\0--initial-cluster=a=http://a:2380', undefined],
+  ])('tells whether %s is an etcd', (program, commandLine, pid) => {
+    expect(find('/data', { '/data': 1 }, unreadable(commandLine, program))?.pid).toBe(pid);
+  });
+
+  it.each([
+    ['hidepid=2', {}, true],
+    ['hidepid=invisible', {}, true],
+    ['hidepid=2', { '/proc/1/cmdline': 'init', '/proc/1/comm': 'init' }, undefined],
+    ['hidepid=0', {}, undefined],
+  ])('cannot rule one out with %s and %o: %s', (option, visible, needsRoot) => {
+    const files = { '/proc/self/mountinfo': `20 1 0:5 / /proc rw - proc proc rw,${option}\n`, ...visible };
+    expect(find('/data', { '/data': 1 }, files)?.needsRoot).toBe(needsRoot);
+  });
+});
+
+it.each([
+  ['/data/volume.img', 88],
+  ['/other/volume.img', undefined],
+])('counts a loop device with the disk under its file %s', (file, pid) => {
+  const mounts = [
+    '8:0 / /data rw - ext4 /dev/sda rw',
+    '8:16 / /other rw - ext4 /dev/sdb rw',
+    '7:0 / /new rw - ext4 /dev/loop0 rw',
+  ];
+  const files = {
+    ...unreadable('etcd\0--data-dir=/data'),
+    '/proc/self/mountinfo': mounts.map((mount, i) => `${i} 1 ${mount}\n`).join(''),
+    '/sys/class/block/loop0/loop/backing_file': `${file}\n`,
+  };
+  const links = { '/sys/dev/block/8:0': 'sda', '/sys/dev/block/8:16': 'sdb', '/sys/dev/block/7:0': 'loop0' };
+  expect(find('/new', { '/data': 1, '/new': 2 }, files, links)?.pid).toBe(pid);
+});
