@@ -1,11 +1,19 @@
 /** .ci/gate in a small repository, with stand-ins for the compiler and for what it compares. */
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
 let cwd: string;
+let first: string;
+
+async function commit(): Promise<string> {
+  const run = execa({ cwd });
+  await run`git add .`;
+  await run`git -c user.name=test -c user.email=test@example.com commit -m next`;
+  return (await run`git rev-parse --short HEAD`).stdout;
+}
 
 function save(name: string, text: string): void {
   mkdirSync(dirname(join(cwd, name)), { recursive: true });
@@ -24,23 +32,22 @@ async function gate(...args: string[]): Promise<string> {
 
 beforeEach(async () => {
   cwd = mkdtempSync(join(tmpdir(), 'etcdmark-own-gate-'));
-  const run = execa({ cwd });
   cpSync(join(import.meta.dirname, '../../../.ci'), join(cwd, '.ci'), { recursive: true });
   for (const name of ['src/main.ts', 'src/bundle.mjs', 'test/bench/hot-paths.mjs', 'dist/main.js']) save(name, '');
   save('package.json', JSON.stringify({ scripts: { setup: 'echo installed >&2' } }));
   lock({ a: '1.0.0' });
-  await run`git init`;
-  await run`git add .`;
-  await run`git -c user.name=test -c user.email=test@example.com commit -m first`;
+  await execa({ cwd })`git init`;
+  first = await commit();
   save('src/main.ts', 'changed');
   save('node_modules/typescript/bin/tsc', '');
 });
 
 afterEach(() => rmSync(cwd, { recursive: true }));
 
-it('is skipped without history, and fails for a baseline that is unknown or does not build', async () => {
+it('fails without history, and for a baseline that is unknown or does not build', async () => {
   save('node_modules/typescript/bin/tsc', 'process.exit(2)');
-  expect(await gate()).toMatch(/^0 SKIPPED/);
+  save(`test/golden/released/${'0'.repeat(7)}/run.json`, '');
+  expect(await gate()).toMatch(/^1 this clone has no commit of a release/);
   expect(await gate('typo')).toMatch(/^2 typo is not a commit/);
   expect(await gate('HEAD')).toMatch(/^1 The baseline \w+ does not build/);
 });
@@ -67,4 +74,20 @@ it.each([
     fs.appendFileSync(history, '${line}\\n');`,
   );
   expect(await gate('HEAD')).toMatch(outcome);
+});
+
+it('compares with the last release, and accepts only the regressions of later commits', async () => {
+  save('.gitignore', 'node_modules');
+  const slower = await commit();
+  save(`test/golden/released/${first}/run.json`, '');
+  const entries = [first, slower].map((commit) => ({
+    metric: 'writeP50Ms',
+    upTo: '50%',
+    reason: 'A checksum',
+    commit,
+  }));
+  save('.ci/accepted.yaml', JSON.stringify({ schemaVersion: 1, accepted: entries }));
+  symlinkSync(join(import.meta.dirname, '../../../node_modules/yaml'), join(cwd, 'node_modules/yaml'));
+  save('dist/main.js', `console.error(require('node:fs').readFileSync(process.argv.at(-1), 'utf8'))`);
+  expect(JSON.parse((await gate()).slice(2))).toMatchObject({ accepted: [{ commit: slower, until: '9999-12-31' }] });
 });
