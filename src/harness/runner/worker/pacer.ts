@@ -1,7 +1,8 @@
 /**
  * Wakes the event loop more precisely than libuv's timers, which count whole milliseconds, and without spinning. A thread
  * sleeps in Atomics.wait until the next request is due and posts a message. The time until the event loop handles that
- * message is the delay of the loop.
+ * message is the delay of the loop. At 1,000 requests a second, libuv's timers would save a third of the CPU time, but add
+ * 0.4 ms to the median response time.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';

@@ -1,0 +1,110 @@
+// Puts etcdmark beside its peers: the generator beside etcd's load tool, the bundled server beside etcd, and the probe beside fio.
+//
+//   npm run bench -- peers [rounds, 3] [generator,server,probe]
+//
+//   generator  CPU time for a put of 256 bytes at 1,000 and 10,000 a second, on one member of etcd 3.6. Starts are not counted
+//   server     puts a second of 1,000 clients of etcd's load tool on one member, after a warm-up
+//   probe      p50 and p99 of the syncs of `probe --recipe fio-2300 --with-fio`
+//
+// Each figure is ours / the peer's, from measurements in turn. `npm run peers -- 3.6.16 load-tool` builds the peers. The exit code is 1
+// if the generator takes more than half of the tool's CPU time. Use an idle machine.
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import process from 'node:process';
+import { setTimeout } from 'node:timers/promises';
+import { withControl } from '../../dist/harness/cluster/control/index.js';
+import { startTarget } from '../../dist/harness/cluster/index.js';
+import { hostTree } from '../../dist/harness/host/index.js';
+import { processFigures } from '../../dist/harness/host/processes.js';
+import { warmUp } from '../../dist/harness/runner/index.js';
+import { etcdOf, LOAD_TOOL } from '../peers/peers.mjs';
+import { clock, CONNECTIONS, median, puts, warmGenerator } from './support/load.mjs';
+
+const ROUNDS = Number(process.argv[2] ?? 3);
+const START_S = 2;
+const MEASURED_S = 5;
+const MOST_CPU_RATIO = 0.5;
+const ETCD = { kind: 'etcd', binary: etcdOf('3.6.16'), members: 1 };
+
+/** Returns the ratio of the medians. */
+async function inTurn(title, unit, ours, theirs) {
+  const pairs = [];
+  for (let round = 0; round < ROUNDS; round++) pairs.push([await ours(), await theirs()]);
+  const [own, peer] = [0, 1].map((side) => median(pairs.map((pair) => pair[side])));
+  const each = pairs.map(([a, b]) => (a / b).toFixed(2)).join(', ');
+  console.log(`${title}: ${(own / peer).toFixed(2)} (${own.toFixed(1)} / ${peer.toFixed(1)} ${unit}; rounds ${each})`);
+  return own / peer;
+}
+
+async function withTarget(spec, use) {
+  const target = await startTarget(spec, { clock });
+  try {
+    return await use(target);
+  } finally {
+    await target.stop();
+  }
+}
+
+/** Each put makes one revision, so etcd counts them. */
+async function loadTool({ endpoints, connection }, clients, ratePerS) {
+  const flags = [`--endpoints=${endpoints[0]}`, `--conns=${CONNECTIONS}`, `--clients=${clients}`, 'put'];
+  const load = ['--total=100000000', `--rate=${ratePerS}`, '--key-size=16', '--val-size=256', '--key-space-size=1000'];
+  const tool = spawn(LOAD_TOOL, [...flags, ...load], { stdio: 'ignore' });
+  await once(tool, 'spawn');
+  const readAfter = async (seconds) => {
+    await setTimeout(1000 * seconds);
+    const { header } = await withControl(connection, (control) => control.status({}));
+    return { puts: header.revision, cpuS: processFigures(hostTree(), tool.pid).cpuSeconds, atMs: clock.nowMs() };
+  };
+  try {
+    const [before, after] = [await readAfter(START_S), await readAfter(MEASURED_S)];
+    const sent = after.puts - before.puts;
+    return { cpuUs: (1e6 * (after.cpuS - before.cpuS)) / sent, perS: (1000 * sent) / (after.atMs - before.atMs) };
+  } finally {
+    tool.kill();
+  }
+}
+
+async function generator() {
+  for (const ratePerS of [1_000, 10_000]) {
+    await withTarget(ETCD, async (target) => {
+      const ours = warmGenerator(target.endpoints[0]);
+      const send = (seconds) =>
+        ours.run(puts({ kind: 'constant', rate: `${ratePerS}/s` }, seconds, { pick: 'uniform' }));
+      await send(START_S);
+      const ratio = await inTurn(
+        `generator / etcd's load tool at ${ratePerS}/s`,
+        'µs of CPU for a put',
+        async () => (await send(MEASURED_S)).cpuUsPerOp,
+        async () => (await loadTool(target, 200, ratePerS)).cpuUs,
+      );
+      await ours.stop();
+      if (ratio > MOST_CPU_RATIO) process.exitCode = 1;
+    });
+  }
+}
+
+function server() {
+  const putsPerS = (spec) => () =>
+    withTarget(spec, async (target) => {
+      await warmUp(target, { clock });
+      return (await loadTool(target, 1_000, 0)).perS;
+    });
+  return inTurn('bundled server / etcd 3.6', 'puts/s', putsPerS({ kind: 'bundled', members: 1 }), putsPerS(ETCD));
+}
+
+function probe() {
+  const main = join(import.meta.dirname, '../../dist/main.js');
+  const args = [main, 'probe', tmpdir(), '--recipe', 'fio-2300', '--with-fio', '--json', '--quiet'];
+  // The verdict about this disk does not matter here.
+  const { fio } = JSON.parse(spawnSync(process.execPath, args, { encoding: 'utf8' }).stdout);
+  const [p50, p99] = [fio.p50Ratio, fio.p99Ratio].map(
+    (one) => `${one.ratio.toFixed(2)} (${one.low.toFixed(2)} to ${one.high.toFixed(2)})`,
+  );
+  console.log(`probe / ${fio.version} in ${fio.pairs} pairs: p50 ${p50}, p99 ${p99}`);
+}
+
+const sections = { generator, server, probe };
+for (const name of process.argv[3]?.split(',') ?? Object.keys(sections)) await sections[name]();
