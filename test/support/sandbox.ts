@@ -29,9 +29,9 @@ export async function openSandbox(): Promise<Sandbox> {
   // Outside of the tests' temporary directory, where no etcd counts as production.
   const folder = realpathSync(mkdtempSync('/tmp/etcdmark-sandbox-'));
   const sh = (script: string): unknown => execaSync('sh', ['-ec', script], { cwd: folder });
-  sh(
-    'chmod 755 .; for v in a b; do truncate -s 2G $v.img; mkfs.ext4 -q $v.img; mkdir $v; mount -o loop $v.img $v; done',
-  );
+  // In memory, because two loop devices with their files on one disk share that disk.
+  sh('chmod 755 .; mkdir a b images; mount -t tmpfs tmpfs images');
+  sh('for v in a b; do truncate -s 2G images/$v; mkfs.ext4 -q images/$v; mount -o loop images/$v $v; done');
   mkdirSync(join(folder, 'bin'));
   sh(
     `printf '#!/bin/sh\\nexec "%s" "%s" "$@"\\n' '${process.execPath}' '${MAIN}' > bin/etcdmark; chmod +x bin/etcdmark`,
@@ -53,7 +53,7 @@ export async function openSandbox(): Promise<Sandbox> {
     close: async () => {
       init.stdin.end();
       await init;
-      sh('umount a b');
+      sh('umount a b; umount --lazy images');
       rmSync(folder, { recursive: true });
     },
   };

@@ -3,7 +3,7 @@ import { hostFacts } from '../host/environment.ts';
 import { sum } from '../results/stats/index.ts';
 import { dryRun, levelsOf, peakLevel, type Profile } from '../workload/index.ts';
 
-/** Source: assumed from `npm run bench -- generator-cost`, so that a generator stays below half a CPU and is never late. */
+/** Source: `npm run bench -- peers`; a generator then uses a third of a CPU. */
 const GENERATOR_REQUESTS_PER_S = 10_000;
 /** Assumed: a client that never pauses gets an answer every 5 ms. */
 const CLIENT_REQUESTS_PER_S = 200;

@@ -75,7 +75,7 @@ export function memberBytes(writtenBytes: number): number {
   return RESERVED_SEGMENTS * SEGMENT_BYTES + logBytes + writtenBytes;
 }
 
-/** What this process and a member keep open without any client. Source: assumed; twice what they use under the default loads. */
+/** What this process and a member keep open without any client. Source: assumed. */
 const OWN_FILES = 100;
 
 /** Members inherit the limit, and one without a free descriptor accepts connections but never answers. */

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DiskError, type Disk } from '../../../src/common/base/disk.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
 import { SimulatedDisk } from '../../support/disks/simulated-disk.ts';
+import { itOnLinux } from '../../support/linux.ts';
 
 function codeOf(act: () => unknown): string {
   try {
@@ -110,7 +111,7 @@ describe.each([
     expect(disk.freeBytes(root)).toBeGreaterThan(0);
   });
 
-  it('allows one lock per directory', () => {
+  itOnLinux('allows one lock per directory', () => {
     const lock = disk.lock(root);
     expect(codeOf(() => disk.lock(root))).toBe('EBUSY');
     lock.release();
@@ -119,7 +120,7 @@ describe.each([
     expect(codeOf(() => disk.lock(`${root}/no`))).toBe('ENOENT');
   });
 
-  it('describes a failed operation in one line', () => {
+  itOnLinux('describes a failed operation in one line', () => {
     expect(() => disk.open(`${root}/a`, 'read')).toThrow(`cannot open ${root}/a: no such file or directory (ENOENT)`);
     const lock = disk.lock(root);
     expect(() => disk.lock(root)).toThrow(`cannot lock ${root}: in use by another process (EBUSY)`);

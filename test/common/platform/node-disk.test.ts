@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
+import { itOnLinux } from '../../support/linux.ts';
 
 let root = '';
 beforeEach(() => {
@@ -13,7 +14,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 describe('the real disk', () => {
-  it('reserves the preallocated space', () => {
+  itOnLinux('reserves the preallocated space', () => {
     const file = nodeDisk().open(join(root, 'a'), 'create');
     file.preallocate(4_000_000);
     file.close();
@@ -23,7 +24,7 @@ describe('the real disk', () => {
     expect(facts.mode & 0o777).toBe(0o600);
   });
 
-  it('reports a full filesystem', () => {
+  itOnLinux('reports a full filesystem', () => {
     const file = nodeDisk().open(join(root, 'a'), 'create');
     const tooMuch = 2 * nodeDisk().freeBytes(root);
     // Some filesystems report a file that is too large, others too little space.
@@ -50,7 +51,7 @@ describe('the real disk', () => {
     }
   });
 
-  it('keeps a lock until its process ends, in any way', async () => {
+  itOnLinux('keeps a lock until its process ends, in any way', async () => {
     const script = `
       import { nodeDisk } from ${JSON.stringify(compiledEntry('common/platform/node-disk.js').href)};
       nodeDisk().lock(${JSON.stringify(root)});

@@ -20,6 +20,7 @@ import { recordedTree } from '../../support/recorded-tree.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { observed } from '../judge/disk/observations.ts';
 import { fileSaver, planned } from './planned.ts';
+import { itOnLinux } from '../../support/linux.ts';
 
 const save = fileSaver();
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-acceptance-'));
@@ -142,10 +143,14 @@ it.each([
   [['assess', '--plan', FILE, '--endpoints=127.0.0.1:1'], 'name its directory'],
   [['probe', '--plan', save('probe.json', JSON.stringify(buildProbe()))], 'use the output of etcdmark plan --json'],
   [['probe', '--plan', `${import.meta.dirname}/cases/plan-without-order.json`], 'make it again'],
-  [['probe', join(folder, 'not-mounted/etcd'), '--require-mount'], 'not on a mount of its own'],
 ])('refuses %j', async (argv, message) => {
   const { exitCode, stderr } = await runCli(argv);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
+});
+
+itOnLinux('refuses a directory that is not mounted', async () => {
+  const { exitCode, stderr } = await runCli(['probe', join(folder, 'not-mounted/etcd'), '--require-mount']);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('not on a mount of its own')]);
 });
 
 it.each([

@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { MemberProcess } from '../../../src/harness/cluster/member-process.ts';
+import { isAlive, itOnLinux } from '../../support/linux.ts';
 
 /** A member that is a shell script; it has come to its end of the script once it has said `up`. */
 async function started(script: string, terminateMs: number): Promise<MemberProcess> {
@@ -27,7 +27,7 @@ it('is killed if it does not end after SIGTERM', async () => {
   const member = await started(`trap '' TERM`, 100);
   const pid = member.pid!;
   await member.terminate();
-  expect(existsSync(`/proc/${pid}`)).toBe(false);
+  expect(isAlive(pid)).toBe(false);
   expect(member.failure).toBeUndefined();
 });
 
@@ -45,7 +45,7 @@ it('ends together with the processes that it started', async () => {
   expect(member.pid).toBeUndefined();
 });
 
-it('ends together with a member that it started outside its process group', async () => {
+itOnLinux('ends together with a member that it started outside its process group', async () => {
   const member = await started(
     `(setsid sh -c 'echo pid $$; while :; do sleep 0.05; done' etcd --data-dir=/nowhere &)`,
     60_000,
@@ -53,7 +53,7 @@ it('ends together with a member that it started outside its process group', asyn
   await expect.poll(() => member.logText()).toMatch(/pid \d+/);
   const pid = /pid (\d+)/.exec(member.logText())![1]!;
   await member.kill();
-  await expect.poll(() => existsSync(`/proc/${pid}`)).toBe(false);
+  await expect.poll(() => isAlive(Number(pid))).toBe(false);
 });
 
 it('inherits no ETCD_ variable but the one that lets etcd 3.4 start on arm64', async () => {

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -7,6 +7,7 @@ import { httpGet, startTarget } from '../../../src/harness/cluster/index.ts';
 import type { Target } from '../../../src/harness/cluster/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
+import { isAlive } from '../../support/linux.ts';
 
 const clock = realClock();
 let root: string;
@@ -21,8 +22,6 @@ afterEach(async () => {
   target = undefined;
   rmSync(root, { recursive: true, force: true });
 });
-
-const isAlive = (pid: number): boolean => existsSync(`/proc/${pid}`);
 
 describeWithPeers(['etcd'], 'a real etcd started here', () => {
   const start = async (members: number, flags: string[] = []): Promise<Target> => {

@@ -6,8 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { runCli } from '../../support/cli.ts';
+import { itOnLinux } from '../../support/linux.ts';
 
-it('fleet clean removes its folder on SIGTERM, not before, and then ends', async () => {
+itOnLinux('fleet clean removes its folder on SIGTERM, not before, and then ends', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'etcdmark-clean-'));
   const folder = join(parent, 'probe');
   mkdirSync(join(folder, '.etcdmark-probe-0123456789abcdef/load-0'), { recursive: true });

@@ -2,11 +2,12 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Disk } from '../../../src/common/base/disk.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { makeOwnFolder, ownName, SHELL_FUNCTIONS, sweep, vacate } from '../../../src/harness/host/own-folder.ts';
+import { describeOnLinux } from '../../support/linux.ts';
 
 let root: string;
 beforeEach(() => void (root = mkdtempSync(join(tmpdir(), 'own-folder-'))));
@@ -21,7 +22,7 @@ const shell = (script: string, ...args: string[]): string =>
   execFileSync('sh', ['-c', `${SHELL_FUNCTIONS}; ${script}`, 'sh', ...args], { cwd: root, encoding: 'utf8' });
 const UNSHARE = ['--pid', '--fork', '--mount-proc'];
 
-describe.runIf(process.platform === 'linux')('a temporary folder', () => {
+describeOnLinux('a temporary folder', () => {
   it('of a killed process is removed when the next one is made', () => {
     spawnSync('env', elsewhere(`own.makeOwnFolder('.'); process.kill(process.pid, 'SIGKILL')`), { cwd: root });
     expect(readdirSync(root)).toHaveLength(1);

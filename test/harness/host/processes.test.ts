@@ -2,10 +2,11 @@ import { spawn } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { isStopped, processFigures, processCounters, stolenSeconds } from '../../../src/harness/host/processes.ts';
 import { hostTree } from '../../../src/harness/host/tree.ts';
+import { itOnLinux } from '../../support/linux.ts';
 
 const tree = hostTree();
 
-it('reports whether a process is stopped, and how long it waited for a CPU', async () => {
+itOnLinux('reports whether a process is stopped, and how long it waited for a CPU', async () => {
   const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' });
   try {
     const pid = child.pid!;
@@ -35,7 +36,7 @@ it('reports no waits for a process that does not exist', () => {
 });
 
 describe('process figures', () => {
-  it('match the resource usage that Node reports', () => {
+  itOnLinux('match the resource usage that Node reports', () => {
     const before = processFigures(tree, process.pid)!;
     const used = process.resourceUsage();
     expect(before.rssBytes).toBeGreaterThan(10 << 20);

@@ -13,6 +13,7 @@ import { findDiskModel, type DiskModel } from '../../../src/common/disk-models/i
 import { UNREADABLE_ETCD } from '../../support/recorded-etcd.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { modelRunner, simulatedRunner } from './support/simulated-runner.ts';
+import { itOnLinux } from '../../support/linux.ts';
 
 let directory: string;
 beforeEach(() => {
@@ -378,7 +379,7 @@ describe('on the volume of a running etcd', () => {
 describe('the directory of a killed probe', () => {
   const stale = '.etcdmark-probe-0123456789abcdef';
 
-  it('is removed by the next probe unless it is locked', async () => {
+  itOnLinux('is removed by the next probe unless it is locked', async () => {
     for (const name of [stale, '.etcdmark-probe-fedcba9876543210'])
       mkdirSync(join(directory, name, 'load-0'), { recursive: true });
     const held = nodeDisk().lock(join(directory, stale));

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
 import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
@@ -35,18 +36,17 @@ describeWithPeers(['etcd'], 'one of three real members on a slow volume (needs r
       try {
         for (const given of [members.slice(0, 1), members]) {
           const endpoints = given.map(({ endpoint }) => endpoint).join();
-          const load = ['run', 'event-flood', '--duration', '5s', '--rate-scale', '0.1'];
-          const diagnosing = runCli(['diagnose', '--endpoints', endpoints, '--for', '8s', '--json']);
-          const { stdout, stderr, exitCode } = await runCli([
-            ...load,
-            '--endpoints',
-            endpoints,
-            '--output',
-            out,
-            '--json',
-          ]);
-          const diagnosis = await diagnosing;
-          expect([exitCode, diagnosis.exitCode], stderr).toEqual([99, 99]);
+          const load = ['run', 'event-flood', '--duration', '8s', '--rate-scale', '0.1'];
+          const revision = async () =>
+            (await withControl({ endpoints: [members[0]!.endpoint] }, (control) => control.status({}))).header!
+              .revision;
+          const before = await revision();
+          const running = runCli([...load, '--endpoints', endpoints, '--output', out, '--json']);
+          // On a busy machine, the waits for a CPU of idle seconds could excuse the few syncs of the others.
+          await expect.poll(revision).toBeGreaterThan(before);
+          const diagnosis = await runCli(['diagnose', '--endpoints', endpoints, '--for', '6s', '--json']);
+          const { stdout, stderr, exitCode } = await running;
+          expect([exitCode, diagnosis.exitCode], stderr + diagnosis.stdout).toEqual([99, 99]);
           expect((JSON.parse(diagnosis.stdout) as Diagnosis).causes).toContainEqual(
             expect.objectContaining({ cause: expect.stringMatching(/^disk/) as string, member: 'sluggish' }),
           );

@@ -1,4 +1,5 @@
 /** The client of @grpc/grpc-js against our server, and our client against its server. */
+import { setTimeout } from 'node:timers/promises';
 import * as grpc from '@grpc/grpc-js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { GrpcCode } from '../../../../src/common/api/index.ts';
@@ -90,9 +91,12 @@ describe('a grpc-js client', () => {
     const { port, server } = await liveServer();
     const cancelled = new Promise<void>((resolve) => server.unary('/t.T/Never', (call) => call.onCancel(resolve)));
     const client = grpcJsClient(port.port);
-    const answer = await grpcJsCall(client, '/t.T/Never', Buffer.alloc(0), { deadline: Date.now() + 50 });
-    expect(answer).toMatchObject({ code: 4 });
-    await cancelled;
+    // On a busy machine, the deadline can pass before the call has reached the server.
+    for (let isCancelled = false; !isCancelled;) {
+      const answer = await grpcJsCall(client, '/t.T/Never', Buffer.alloc(0), { deadline: Date.now() + 50 });
+      expect(answer).toMatchObject({ code: 4 });
+      isCancelled = await Promise.race([cancelled.then(() => true), setTimeout(50, false)]);
+    }
   });
 
   it('streams ten thousand messages in both directions', async () => {

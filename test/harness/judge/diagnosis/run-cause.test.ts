@@ -50,7 +50,12 @@ it.each([
 });
 
 it('with follower-disks, writes wait longer for the WAL than for the network, reads or the generator', () => {
-  const { wal, network = 0, read = 0, generator = 0 } = timeSpent(recorded('follower-disks'), ['total.responseMs.p99']).ms;
+  const {
+    wal,
+    network = 0,
+    read = 0,
+    generator = 0,
+  } = timeSpent(recorded('follower-disks'), ['total.responseMs.p99']).ms;
   expect(wal).toBeGreaterThan(Math.max(network, read, generator));
 });
 
