@@ -7,9 +7,9 @@ import { dryRun, levelsOf, peakLevel, type Profile } from '../workload/index.ts'
 const GENERATOR_REQUESTS_PER_S = 10_000;
 /** Assumed: a client that never pauses gets an answer every 5 ms. */
 const CLIENT_REQUESTS_PER_S = 200;
-/** Such clients are answered in large batches, which cost a generator a tenth as much. Two then outrun any etcd. */
+/** Assumed: two generators are enough for such clients, because answers in large batches cost a tenth as much. */
 const MOST_UNPACED_PER_S = 2 * GENERATOR_REQUESTS_PER_S;
-/** Assumed: a generator with its ledger, and as much again for each of the two sides of a gate and for its target. */
+/** Assumed: a generator takes a quarter of this. A gate has one for each side, and the rest is for the targets. */
 const BYTES_PER_GENERATOR = 512 * 2 ** 20;
 
 export type Machine = Pick<ReturnType<typeof hostFacts>, 'cpuCount' | 'cpuLimit' | 'memoryBytes' | 'memoryLimitBytes'>;

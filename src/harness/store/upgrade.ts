@@ -1,5 +1,5 @@
 /**
- * Results of earlier releases get today's shape when they are read, so that rules and reports know no other. An upgrade only adds fields
+ * Results of earlier releases get today's shape when they are read, so that rules know no other. An upgrade only adds fields
  * and appends to lists, because `report --json` must give back every stored value. It leaves a result of today as it is.
  */
 import type { MeasuredHost } from '../fleet/document.ts';
