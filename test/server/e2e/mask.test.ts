@@ -5,6 +5,9 @@ import { mask } from './mask.ts';
 const FORMS = [
   (hash: string) => `127.0.0.1:2379, ${hash}\n`,
   (hash: string) => `| 127.0.0.1:2379 | ${hash.padStart(10)} |\n`,
+  // From 3.6 on, the revision follows.
+  (hash: string) => `127.0.0.1:2379, ${hash}, 13\n`,
+  (hash: string) => `| 127.0.0.1:2379 | ${hash.padStart(10)} |            13 |\n`,
   (hash: string) => `[{"HashKV":{"hash":${hash},"compact_revision":-1}}]\n`,
 ];
 

@@ -13,7 +13,7 @@ export function mask(text: string): string {
       .replace(/"version":"[\d.]+"/g, '"version":"V"')
       .replace(/"Version" ?: ?"[\d.]+"/g, '"Version":"V"')
       // Hashes before IDs, because a hash of ten digits looks like an ID.
-      .replace(/^((?:\| *)?ENDPOINT(?:,| *\|) *)\d{1,10}(?= *\|?$)/gm, '$1N')
+      .replace(/^((?:\| *)?ENDPOINT(?:,| *\|) *)\d{1,10}(?= *(?:[,|]|$))/gm, '$1N')
       // IDs have no leading zeros, so some are shorter.
       .replace(/ *\b[0-9a-f]{9,16}\b/g, (id) => (id.startsWith(' ') ? ' ID' : 'ID'))
       .replace(/\bone(-too)?\b/g, 'NAME')
