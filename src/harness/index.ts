@@ -83,7 +83,9 @@ export function assess(options: AssessOptions = {}): Promise<AssessResult> {
 
 /** Decides whether a candidate is worse than a baseline, measured alternately on this machine. */
 export function gate(options: GateOptions): Promise<GateResult> {
-  return callTask('gate', GATE_OPTIONS, options, gateTask).then(answered);
+  return callTask('gate', GATE_OPTIONS, options, async (args, context) =>
+    answered(await gateTask({ ...args, output: options.output }, context)),
+  );
 }
 
 /** Computes the database, memory and disk that etcd needs for a cluster. */

@@ -45,6 +45,8 @@ export const INPUT_LIMITS = {
   plannedBytes: { what: 'the objects and history at the end of a plan', most: 1_024 * GIB, unit: 'bytes' },
   plannedWrites: { what: 'the writes at the end of a plan', most: 2_000_000, unit: 'per second' },
   fioJobs: { what: 'the jobs in one output of fio', most: 1_000, unit: 'jobs' },
+  /** etcd sends some hundred KiB. Each byte can become a hundred in memory. */
+  goProfile: { what: 'a Go profile of a gate, when unpacked', most: 2 * MIB, unit: 'bytes' },
   backup: { what: 'a compressed backup, when unpacked', most: 32 * GIB, unit: 'bytes' },
   textFile: { what: 'any other text file', most: 32 * MIB, unit: 'bytes' },
 } as const satisfies Record<string, InputLimit>;

@@ -171,6 +171,7 @@ function effectsOf(source: Source): Effect[] {
     }
     case 'cached-list':
     case 'count':
+    case 'watch':
     case 'get':
     case 'list':
     case 'list-keys':

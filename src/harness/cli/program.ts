@@ -4,7 +4,7 @@ import { errorCode, errorMessage, nearest, OperationError, UsageError } from '..
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import { EXIT, reportError, type CliContext } from '../../common/platform/process.ts';
-import { bisectCodeOfError } from './bisect.ts';
+import { bisectCodeOfError, isBisecting } from './bisect.ts';
 import { GLOBAL_OPTIONS, type Command } from './command.ts';
 import { adviseCommand } from './commands/advise.ts';
 import { alertsCommand } from './commands/alerts.ts';
@@ -68,15 +68,22 @@ export async function runProgram(
   context: CliContext & Pick<TaskContext, 'timeCpu' | 'warmUpS'>,
   commands = COMMANDS,
 ): Promise<number> {
+  // What the variables and etcdmark.yaml add to the call.
+  const settings: string[] = [];
   try {
-    return await dispatch(argv, context, commands);
+    return await dispatch(argv, context, commands, settings);
   } catch (error) {
     const exitCode = reportError(error, argv.includes('--debug'), context);
-    return argv.includes('--bisect') ? bisectCodeOfError(exitCode) : exitCode;
+    return isBisecting([...settings, ...argv]) ? bisectCodeOfError(error, exitCode) : exitCode;
   }
 }
 
-async function dispatch(argv: readonly string[], context: CliContext, commands: readonly Command[]): Promise<number> {
+async function dispatch(
+  argv: readonly string[],
+  context: CliContext,
+  commands: readonly Command[],
+  words: string[],
+): Promise<number> {
   const print = (text: string): number => {
     context.stdout.write(`${text}\n`);
     return EXIT.done;
@@ -93,7 +100,7 @@ async function dispatch(argv: readonly string[], context: CliContext, commands: 
   }
   const command = findCommand(name === 'help' ? rest[0]! : name, commands);
   if (isHelp || name === 'help' || endsWithHelp(command, rest)) return print(await commandHelp(command));
-  return runWithSettings(command, rest, context);
+  return runWithSettings(command, rest, context, words);
 }
 
 /** Flags and their values may stand before the command: `--json true profiles`. -1 if there is no command. */
@@ -110,7 +117,13 @@ function endsWithHelp({ name, options }: Command, argv: readonly string[]): bool
   return parseWords({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.at(-1) === 'help';
 }
 
-async function runWithSettings(command: Command, argv: readonly string[], context: CliContext): Promise<number> {
+/** Adds the settings to `words`. */
+async function runWithSettings(
+  command: Command,
+  argv: readonly string[],
+  context: CliContext,
+  words: string[],
+): Promise<number> {
   const input = {
     env: context.env,
     fileText: readSettings(),
@@ -119,7 +132,7 @@ async function runWithSettings(command: Command, argv: readonly string[], contex
     globalOptions: GLOBAL_OPTIONS,
   };
   const { settings, presetFlags } = withoutTyped(settingsOf(input), [...typedArguments(command, argv), ...argv]);
-  const words = settings.map(({ word }) => word);
+  words.push(...settings.map(({ word }) => word));
   try {
     return await command.run([...words, ...argv], { ...context, argv: [...context.argv, ...words], presetFlags });
   } catch (error) {

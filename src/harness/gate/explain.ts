@@ -4,16 +4,19 @@ import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { SIDES, type Explanation, type Side } from '../results/gate.ts';
-import { memoryGrowth, timeGrowth, type Stacks } from '../judge/gate/growth.ts';
-import { isMemory, type MetricName } from '../judge/gate/metrics.ts';
-import { compacts, hasLaggingWatches, type Observer, type Slice } from '../runner/index.ts';
+import { memoryGrowth, timeGrowth, type Growth, type Stacks } from '../judge/gate/growth.ts';
+import { isMemory, isOfStage, type MetricName } from '../judge/gate/metrics.ts';
+import { compacts, hasLaggingWatches, type Slice } from '../runner/index.ts';
 import { measuredMs } from '../workload/index.ts';
+import type { ObserverOf } from './both-sides.ts';
 import type { PairMeter, PairOptions } from './pairs.ts';
-import { assertProfiler, recordMemory, recordTime, type Profiled, type Recordings } from './profiler.ts';
-import type { Scenario } from './scenarios.ts';
+import { assertProfiler, heapProfile, memoryIn, recordTime, type Profiled, type Recordings } from './profiler.ts';
+import type { RoundMeter } from './rounds.ts';
+import type { GatePlan, Scenario } from './scenarios.ts';
 import { LOADED_SHARE, takesTurns } from './turns.ts';
 
-export const MOST_EXPLAIN_S = 45;
+/** Besides the load of a round. */
+const MOST_EXPLAIN_S = 45;
 /** For each side. Go takes 100 samples in a second of CPU time, so a function with a twentieth of it stands out. */
 const LOADED_S = 10;
 /** Assumed: longer than the compaction of the default database. Beside watches that lag, a longer load would be another one. */
@@ -30,20 +33,62 @@ export interface ExplainOptions extends PairOptions {
   readonly isExplainAsked: boolean;
 }
 
-/** Never throws: what goes wrong here must not change the verdict. */
-export async function explain(
+/** Is called before a load, and its result after it. `isLoaded` turns false when the load has ended. */
+type Recorder = (member: Profiled, startMs: number, isLoaded: () => boolean) => () => Promise<Recordings>;
+
+export function mostExplainS(metric: MetricName, { stage }: GatePlan): number {
+  return MOST_EXPLAIN_S + (stage && isOfStage(metric) ? measuredMs(stage.profile) / 1_000 : 0);
+}
+
+export function explainPairs(
   metric: MetricName,
-  scenario: Scenario,
+  given: Scenario,
   meter: PairMeter,
   options: ExplainOptions,
 ): Promise<Explained> {
+  return explained(metric, options, async () => {
+    if (isMemory(metric)) {
+      // Memory is compared after the same work as in the gate.
+      const recorder: Recorder = (member) => async () => memoryIn([await heapProfile(member)]);
+      return ofMemory((await record((observerOf) => meter.repeat(given, observerOf), recorder, options)).recorded);
+    }
+    const scenario = lengthened(given);
+    const seconds = measuredMs(scenario.profile) / 1_000 / (takesTurns(given.profile) ? LOADED_SHARE : 1);
+    const run = await record((observerOf) => meter.repeat(scenario, observerOf), timeRecorder(seconds), options);
+    return ofTime(run, busyMs(run.slices.candidate, scenario) - busyMs(run.slices.baseline, scenario));
+  });
+}
+
+/** The members of the stage never hold a backup. Their heaps were profiled after each round. */
+export function explainRounds(metric: MetricName, meter: RoundMeter, options: ExplainOptions): Promise<Explained> {
+  return explained(metric, { ...options, plan: { ...options.plan, backup: undefined } }, async () => {
+    const { heaps, stage } = meter;
+    if (isMemory(metric)) return ofMemory({ baseline: memoryIn(heaps.baseline), candidate: memoryIn(heaps.candidate) });
+    const seconds = (stage.profile.warmup + measuredMs(stage.profile)) / 1_000;
+    // The sides are idle for most of the time, so the time of a request does not tell how much a function must have grown.
+    return ofTime(await record((observerOf) => meter.repeat(observerOf), timeRecorder(seconds), options), 0);
+  });
+}
+
+interface Found {
+  readonly growth: Growth;
+  readonly recorded: Readonly<Record<Side, Recordings>>;
+}
+
+/** Never throws: what goes wrong here must not change the verdict. */
+async function explained(metric: MetricName, options: ExplainOptions, find: () => Promise<Found>): Promise<Explained> {
   const skipped = SIDES.map((side) => obstacleOf(side, options)).find((text) => text !== undefined);
   if (skipped !== undefined) return { explanation: { metric, skipped } };
   try {
-    return await profile(metric, scenario, meter, options);
+    const { growth, recorded } = await find();
+    const fileOf = (side: Side): Uint8Array => recorded[side][growth.cost]!.file;
+    return {
+      explanation: { metric, ...growth },
+      files: { baseline: fileOf('baseline'), candidate: fileOf('candidate') },
+    };
   } catch (error) {
     const cause: unknown = error instanceof AggregateError ? error.errors[0] : error;
-    const ended = `it was interrupted, or took over ${MOST_EXPLAIN_S} s`;
+    const ended = `it was interrupted, or took over ${mostExplainS(metric, options.plan)} s`;
     return { explanation: { metric, skipped: options.signal.aborted ? ended : errorMessage(cause) } };
   }
 }
@@ -59,48 +104,61 @@ function obstacleOf(side: Side, { plan, isExplainAsked, ...sides }: ExplainOptio
   return listens ? `the ${side} has client URLs of its own, and the profiler must listen only on loopback` : undefined;
 }
 
-async function profile(
-  metric: MetricName,
-  given: Scenario,
-  meter: PairMeter,
+interface Recorded extends Pick<Found, 'recorded'> {
+  readonly slices: Readonly<Record<Side, Slice>>;
+}
+
+/** Profiles the leader of each side while `send` repeats a load. */
+async function record(
+  send: (observerOf: ObserverOf) => Promise<Record<Side, Slice>>,
+  recorder: Recorder,
   { clock, signal }: PairOptions,
-): Promise<Explained> {
-  // Memory is compared after the same work as in the gate.
-  const scenario = isMemory(metric) ? given : lengthened(given);
-  const seconds = Math.ceil(measuredMs(scenario.profile) / 1_000 / (takesTurns(given.profile) ? LOADED_SHARE : 1));
+): Promise<Recorded> {
   const recorded: Record<Side, Recordings> = { baseline: {}, candidate: {} };
-  const slices = await meter.repeat(scenario, ['--enable-pprof'], async (target, side) => {
-    const member: Profiled = {
-      url: (await target.leader()).clientUrl,
-      tls: target.target.connection.tls,
-      clock,
-      signal,
-    };
+  const slices = await send(async (running, side) => {
+    const member = { url: (await running.leader()).clientUrl, tls: running.target.connection.tls, clock, signal };
     await assertProfiler(member);
-    return (startMs): Observer => {
+    return (startMs) => {
       let isLoaded = true;
-      const timed = isMemory(metric)
-        ? undefined
-        : pause(clock, Math.max(0, startMs - clock.nowMs())).then(() => recordTime(member, seconds, () => isLoaded));
-      // If the slice fails, nobody waits for it.
-      timed?.catch(() => undefined);
+      const finish = recorder(member, startMs, () => isLoaded);
       return async () => {
         isLoaded = false;
-        recorded[side] = await (timed ?? recordMemory(member));
+        recorded[side] = await finish();
       };
     };
   });
   if (SIDES.some((side) => slices[side].total.completed === 0)) throw new OperationError('no request was answered');
-  const scaleOf = (side: Side): number => (isMemory(metric) ? 1 : 1e-6 / slices[side].total.completed);
-  const stacks = mapDefined(recorded.candidate, (_, cost): Stacks => {
+  return { recorded, slices };
+}
+
+function timeRecorder(seconds: number): Recorder {
+  return (member, startMs, isLoaded) => {
+    const started = pause(member.clock, Math.max(0, startMs - member.clock.nowMs()));
+    const timed = started.then(() => recordTime(member, Math.ceil(seconds), isLoaded));
+    // If the slice fails, nobody waits for it.
+    timed.catch(() => undefined);
+    return () => timed;
+  };
+}
+
+function ofMemory(recorded: Found['recorded']): Found {
+  return { recorded, growth: memoryGrowth(stacksIn(recorded, () => 1)) };
+}
+
+function ofTime({ recorded, slices }: Recorded, lostMs: number): Found {
+  const stacks = stacksIn(recorded, (side) => 1e-6 / slices[side].total.completed);
+  return { recorded, growth: timeGrowth(stacks, lostMs) };
+}
+
+function stacksIn(
+  recorded: Found['recorded'],
+  scaleOf: (side: Side) => number,
+): Partial<Record<Growth['cost'], Stacks>> {
+  return mapDefined(recorded.candidate, (_, cost): Stacks => {
     const of = (side: Side): Stacks[Side] =>
       recorded[side][cost]!.stacks.map((stack) => ({ ...stack, cost: stack.cost * scaleOf(side) }));
     return { baseline: of('baseline'), candidate: of('candidate') };
   });
-  const lostMs = busyMs(slices.candidate, scenario) - busyMs(slices.baseline, scenario);
-  const growth = isMemory(metric) ? memoryGrowth(stacks) : timeGrowth(stacks, lostMs);
-  const files = { baseline: recorded.baseline[growth.cost]!.file, candidate: recorded.candidate[growth.cost]!.file };
-  return { explanation: { metric, ...growth }, files };
 }
 
 function lengthened(scenario: Scenario): Scenario {

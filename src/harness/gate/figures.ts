@@ -1,8 +1,10 @@
 /** Which figure of a slice each metric is. */
 import { addBuckets, latencyOfBuckets } from '../results/run/buckets.ts';
-import { shareOfTime } from '../results/stats/index.ts';
+import { shareOfTime, sum } from '../results/stats/index.ts';
+import type { Syncs } from '../judge/gate/faults.ts';
 import type { METRICS, MetricName } from '../judge/gate/metrics.ts';
 import type { Slice } from '../runner/index.ts';
+import type { Profile } from '../workload/index.ts';
 import { LOADED_SHARE } from './turns.ts';
 
 type Figure = number | undefined;
@@ -121,8 +123,18 @@ export function slowestMember(
 }
 
 /** From the actual send: the generator sends up to a millisecond late, which would hide a change of a fast request. */
-function p50({ operations }: Slice, kind: string): Figure {
+export function p50({ operations }: Slice, kind: string): Figure {
   return operations[kind]?.serviceMs.p50;
+}
+
+export function writesOf({ operations }: Slice): number {
+  const writing = Object.entries(operations).filter(([kind]) => /^(create|update|delete|put)\b/.test(kind));
+  return sum(writing, ([, { completed }]) => completed);
+}
+
+export function syncsOf(slice: Slice, { sources }: Profile): Syncs {
+  const isSerial = sum(sources, ({ arrivals }) => (arrivals.kind === 'closed' ? arrivals.clients : Infinity)) === 1;
+  return { writes: writesOf(slice), syncs: slice.use.walSyncs, isSerial };
 }
 
 function per(amount: number | undefined, count: number): Figure {

@@ -1,23 +1,20 @@
-/** Measures pairs until a gate is decided or its time is up. */
+/** Measures a gate until it is decided or its time is up: first the rounds in which both sides stay up, then the pairs. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import {
-  decide,
-  dueLook,
-  failedMetrics,
-  gateVerdict,
-  LOOKS,
-  openMetrics,
-  type Decision,
-} from '../judge/gate/decide.ts';
-import { SIDES, type GateDocument, type MetricResult, type Pair, type Side } from '../results/gate.ts';
+import { decide, dueLook, failedMetrics, gateVerdict, LOOKS, openMetrics } from '../judge/gate/decide.ts';
+import type { Decision, MetricRuling } from '../judge/gate/decide.ts';
+import { SIDES, type GateDocument, type MetricResult, type Pair, type Round } from '../results/gate.ts';
 import { isToBlame, judgeFaults } from '../judge/gate/faults.ts';
-import { METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
+import { isOfStage, METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
+import { decideRounds } from '../judge/gate/rounds.ts';
 import { wordedDecision, wordedFault, type WordedDecision } from '../report/wording/gate.ts';
 import { mayWrite } from '../runner/index.ts';
-import { explain, MOST_EXPLAIN_S, type Explained, type ExplainOptions } from './explain.ts';
-import { PairMeter, SideFailure } from './pairs.ts';
-import { coverageNotes, type Scenario } from './scenarios.ts';
+import { SideLog, sideFailuresOf } from './both-sides.ts';
+import { coverageNotes } from './coverage.ts';
+import { explainPairs, explainRounds, mostExplainS, type Explained, type ExplainOptions } from './explain.ts';
+import { PairMeter } from './pairs.ts';
+import { RoundMeter } from './rounds.ts';
+import type { Scenario } from './scenarios.ts';
 
 export interface GateProgress {
   readonly phase: string;
@@ -29,15 +26,14 @@ export interface GateOptions extends ExplainOptions {
   readonly mayExplain: boolean;
   /** Only the load shows which metrics a profile has. */
   readonly rulesFor: (metrics: readonly MetricName[]) => readonly Rule[];
-  readonly budgetS: number;
   readonly onProgress: (progress: GateProgress) => void;
 }
 
 export interface GateMeasurement
-  extends WordedDecision, Pick<GateDocument, 'durationS' | 'pairs' | 'partial' | 'notes'> {
-  /** As the members report them. */
-  readonly versions: Readonly<Partial<Record<Side, string>>>;
-  readonly snapshots: PairMeter['snapshots'];
+  extends
+    WordedDecision,
+    Pick<SideLog, 'versions' | 'snapshots'>,
+    Pick<GateDocument, 'durationS' | 'pairs' | 'rounds' | 'partial' | 'notes'> {
   readonly explained?: Explained | undefined;
 }
 
@@ -55,93 +51,136 @@ export function assertMeasurable(rules: readonly Rule[], sides: readonly TargetS
 
 /** Throws OperationError if the baseline cannot be measured. A candidate that cannot be measured fails the gate. */
 export async function measureGate(options: GateOptions): Promise<GateMeasurement> {
-  const { clock, signal } = options;
-  const startMs = clock.nowMs();
+  const { signal } = options;
   const gate = new Gate(options);
   let measured: GateMeasurement;
   try {
     await gate.measure().catch((error: unknown) => {
       if (!signal.aborted) throw error;
-      if (gate.pairs.length === 0) throw signal.reason;
+      if (gate.pairs.length + gate.rounds.length === 0) throw signal.reason;
     });
-    // It is judged before the profiler is on.
-    measured = judged(gate, options, startMs);
+    // The pairs are judged before the profiler is on.
+    measured = gate.judged();
     if (options.mayExplain && !signal.aborted) measured = { ...measured, explained: await gate.explain(measured) };
   } finally {
-    await gate.meter.close();
+    await gate.pairMeter.close();
   }
-  return { ...measured, notes: [...measured.notes, ...gate.meter.warnings] };
-}
-
-function judged(gate: Gate, options: GateOptions, startMs: number): GateMeasurement {
-  const { clock, signal } = options;
-  const { pairs } = gate;
-  const { versions, snapshots, scenarioOf, memberOf, unseen } = gate.meter;
-  const decision = wordedDecision(gate.decision ?? decide(pairs, gate.rules(), LOOKS.length - 1));
-  const faults = judgeFaults(gate.meter.faults, signal.aborted).map(wordedFault);
-  const results = [
-    ...faults
-      .filter(({ verdict }) => verdict !== 'pass')
-      .map((fault): MetricResult => ({ metric: 'candidate', action: 'fail', pairs: pairs.length, ...fault })),
-    ...decision.results.map((result) => ({
-      ...result,
-      member: memberOf.get(result.metric),
-      profile: scenarioOf.get(result.metric)?.name,
-    })),
-  ];
-  const leftOut = [...options.plan.leftOut, ...[...unseen].map((member) => `the disk of ${member} (no metrics)`)];
-  const excused = faults.filter(({ verdict }) => verdict === 'pass').map(({ text }) => text);
-  return {
-    ...decision,
-    results,
-    verdict: gateVerdict(results),
-    durationS: (clock.nowMs() - startMs) / 1_000,
-    versions,
-    snapshots,
-    pairs,
-    partial: signal.aborted,
-    notes: [...coverageNotes({ ...options.plan, leftOut }, scenarioOf, results), ...excused],
-  };
+  return { ...measured, notes: [...measured.notes, ...gate.log.warnings] };
 }
 
 class Gate {
   readonly pairs: Pair[] = [];
-  readonly meter: PairMeter;
-  decision: Decision | undefined;
+  readonly rounds: Round[] = [];
+  readonly log = new SideLog();
+  readonly pairMeter: PairMeter;
+  private readonly roundMeter: RoundMeter | undefined;
+  private decision: Decision | undefined;
   private readonly options: GateOptions;
+  private readonly startMs: number;
   /** Ends an explanation that takes too long. */
   private readonly overdue = new AbortController();
   /** Those with a metric that is not decided. They get all the time that is left. */
   private scenarios: readonly Scenario[];
 
   constructor(options: GateOptions) {
-    this.options = { ...options, signal: AbortSignal.any([options.signal, this.overdue.signal]) };
-    this.scenarios = options.plan.scenarios;
-    this.meter = new PairMeter(this.options);
+    const { plan, clock, signal } = options;
+    this.options = { ...options, signal: AbortSignal.any([signal, this.overdue.signal]) };
+    this.startMs = clock.nowMs();
+    this.scenarios = plan.scenarios;
+    this.pairMeter = new PairMeter(this.options, this.log);
+    const isJudged = this.stageRules().length > 0;
+    this.roundMeter = plan.stage && isJudged ? new RoundMeter(plan.stage, this.options, this.log) : undefined;
   }
 
   async measure(): Promise<void> {
-    const { clock, budgetS, onProgress, plan } = this.options;
-    const startMs = clock.nowMs();
-    const endMs = startMs + 1_000 * budgetS;
-    const elapsedS = (): number => (clock.nowMs() - startMs) / 1_000;
-    onProgress({
-      phase: `${plan.backup ? 'restoring and ' : plan.databaseBytes > 0 ? 'filling and ' : ''}warming up`,
-      elapsedS: 0,
-      totalS: budgetS,
-    });
+    const canGoOn = this.roundMeter === undefined || (await this.measureRounds(this.roundMeter));
+    if (canGoOn && this.scenarios.length > 0) await this.measurePairs();
+  }
+
+  judged(): GateMeasurement {
+    const { pairs, rounds, log } = this;
+    const { plan, signal } = this.options;
+    const { scenarioOf, memberOf } = this.pairMeter;
+    const ofPairs = this.decision ?? decide(pairs, this.rules(), LOOKS.length - 1);
+    const decision = wordedDecision({ ...ofPairs, results: [...this.stageResults(), ...ofPairs.results] });
+    const faults = judgeFaults(log.faults, signal.aborted).map(wordedFault);
+    const results = [
+      ...faults
+        .filter(({ verdict }) => verdict !== 'pass')
+        .map((fault): MetricResult => ({ metric: 'candidate', action: 'fail', pairs: pairs.length, ...fault })),
+      ...decision.results.map((result) => ({
+        ...result,
+        member: memberOf.get(result.metric),
+        profile: (isOfStage(result.metric) ? plan.stage : scenarioOf.get(result.metric))?.name,
+      })),
+    ];
+    const leftOut = [...plan.leftOut, ...[...log.unseen].map((member) => `the disk of ${member} (no metrics)`)];
+    const excused = faults.filter(({ verdict }) => verdict === 'pass').map(({ text }) => text);
+    return {
+      ...decision,
+      results,
+      verdict: gateVerdict(results),
+      durationS: this.elapsedS(),
+      versions: log.versions,
+      snapshots: log.snapshots,
+      pairs,
+      ...(rounds.length > 0 && { rounds }),
+      partial: signal.aborted,
+      notes: [...coverageNotes({ ...plan, leftOut }, scenarioOf, results), ...excused],
+    };
+  }
+
+  /** Undefined if no metric failed. */
+  async explain({ results }: WordedDecision): Promise<Explained | undefined> {
+    const { options, pairMeter, roundMeter } = this;
+    // The time of an election is spent waiting, under no load.
+    const metric = failedMetrics(results).find((one) => one.metric !== 'failoverMs')?.metric;
+    if (metric === undefined) return undefined;
+    const totalS = mostExplainS(metric, options.plan);
+    options.onProgress({ phase: 'profiling what failed', elapsedS: 0, totalS });
+    const timer = options.clock.after(1_000 * totalS, () => this.overdue.abort());
+    try {
+      if (isOfStage(metric)) return await explainRounds(metric, roundMeter!, options);
+      // The metrics of the disks come from all scenarios that write.
+      const writing = options.plan.scenarios.find(({ profile }) => mayWrite(profile));
+      return await explainPairs(metric, pairMeter.scenarioOf.get(metric) ?? writing!, pairMeter, options);
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  /** False if the candidate has failed, or no round could be measured. */
+  private async measureRounds(meter: RoundMeter): Promise<boolean> {
+    const { rounds: count } = meter.stage;
+    for (let number = 1; number <= count; number++) {
+      const tell = (): void => this.tell(`three members, round ${number} of ${count}`);
+      tell();
+      const round = await this.served(() => meter.measure(number, tell));
+      if (round === undefined) return false;
+      this.rounds.push(round);
+      if (gateVerdict(this.stageResults()) === 'fail') return false;
+    }
+    return true;
+  }
+
+  private async measurePairs(): Promise<void> {
+    const { plan, rulesFor } = this.options;
+    const startS = this.elapsedS();
+    const measure = (number: number): Promise<Pair | undefined> =>
+      this.served(() => this.pairMeter.measure(this.scenarios, number, rulesFor(['failoverMs']).length > 0));
+    this.tell(`${plan.backup ? 'restoring and ' : plan.databaseBytes > 0 ? 'filling and ' : ''}warming up`);
     // The first pair fills caches and lets the generators optimize their code. It is not judged.
-    if ((await this.nextPair(0, endMs)) === undefined) return;
+    if ((await measure(0)) === undefined) return;
     this.keepScenariosOf(this.rules());
     let longestS = 0;
     for (let number = 1, next = 0; ; number++) {
-      const beforeS = elapsedS();
-      onProgress({ phase: `pair ${number}`, elapsedS: beforeS, totalS: budgetS });
-      const pair = await this.nextPair(number, endMs);
+      const beforeS = this.elapsedS();
+      this.tell(`pair ${number}`);
+      const pair = await measure(number);
       if (pair === undefined) return;
       this.pairs.push(pair);
-      longestS = Math.max(longestS, elapsedS() - beforeS);
-      const look = dueLook(next, number, (elapsedS() + longestS) / budgetS);
+      longestS = Math.max(longestS, this.elapsedS() - beforeS);
+      const look = dueLook(next, number, (this.elapsedS() + longestS - startS) / Math.max(0, plan.budgetS - startS));
       if (look === undefined) continue;
       next = look + 1;
       const decision = decide(this.pairs, this.rules(), look);
@@ -154,39 +193,42 @@ class Gate {
     }
   }
 
-  /** Undefined if no metric failed. */
-  async explain({ results }: WordedDecision): Promise<Explained | undefined> {
-    const { clock, plan, onProgress } = this.options;
-    // The time of an election is spent waiting, under no load.
-    const metric = failedMetrics(results).find((one) => one.metric !== 'failoverMs')?.metric;
-    if (metric === undefined) return undefined;
-    // The metrics of the disks come from all scenarios that write.
-    const scenario = this.meter.scenarioOf.get(metric) ?? plan.scenarios.find(({ profile }) => mayWrite(profile))!;
-    onProgress({ phase: 'profiling what failed', elapsedS: 0, totalS: MOST_EXPLAIN_S });
-    const timer = clock.after(1_000 * MOST_EXPLAIN_S, () => this.overdue.abort());
-    return explain(metric, scenario, this.meter, this.options).finally(() => timer.cancel());
+  private elapsedS(): number {
+    return (this.options.clock.nowMs() - this.startMs) / 1_000;
   }
 
-  rules(): readonly Rule[] {
-    const ofProfiles = [...this.meter.scenarioOf.keys()].filter((key) => key.includes('.'));
+  private tell(phase: string): void {
+    this.options.onProgress({ phase, elapsedS: this.elapsedS(), totalS: this.options.plan.budgetS });
+  }
+
+  private rules(): readonly Rule[] {
+    const ofProfiles = [...this.pairMeter.scenarioOf.keys()].filter((key) => key.includes('.'));
     return this.options.rulesFor([...METRIC_NAMES, ...ofProfiles]);
   }
 
+  private stageRules(): readonly Rule[] {
+    return this.options.rulesFor(METRIC_NAMES.filter(isOfStage));
+  }
+
+  private stageResults(): MetricRuling[] {
+    return decideRounds(this.rounds, this.stageRules());
+  }
+
   private keepScenariosOf(wanted: readonly { readonly metric: MetricName }[]): void {
-    const needed = new Set(wanted.map(({ metric }) => this.meter.scenarioOf.get(metric)));
-    const needsWrites = wanted.some(({ metric }) => this.meter.memberOf.has(metric));
+    const needed = new Set(wanted.map(({ metric }) => this.pairMeter.scenarioOf.get(metric)));
+    const needsWrites = wanted.some(({ metric }) => this.pairMeter.memberOf.has(metric));
     this.scenarios = this.options.plan.scenarios.filter(
       (one) => needed.has(one) || (needsWrites && mayWrite(one.profile)),
     );
   }
 
-  /** Repeats a pair that a side did not serve. Undefined if the candidate is to blame, or if both have failed and the time is up. */
-  private async nextPair(number: number, endMs: number): Promise<Pair | undefined> {
-    const { clock, signal, rulesFor } = this.options;
-    const { faults, warnings } = this.meter;
+  /** Repeats what a side did not serve. Undefined if the candidate is to blame, or if both have failed and the time is up. */
+  private async served<T>(measure: () => Promise<T>): Promise<T | undefined> {
+    const { signal, plan } = this.options;
+    const { faults, warnings } = this.log;
     for (;;) {
       try {
-        return await this.meter.measure(this.scenarios, number, rulesFor(['failoverMs']).length > 0);
+        return await measure();
       } catch (error) {
         signal.throwIfAborted();
         const failures = sideFailuresOf(error);
@@ -197,18 +239,11 @@ class Gate {
         const haveBothFailed = SIDES.every((side) =>
           faults.some((one) => one.side === side && one.kind === 'unserved'),
         );
-        if (haveBothFailed && clock.nowMs() >= endMs) {
+        if (haveBothFailed && this.elapsedS() >= plan.budgetS) {
           warnings.push('This machine may be too busy: both sides have failed.');
           return undefined;
         }
       }
     }
   }
-}
-
-/** Throws any other error. */
-function sideFailuresOf(error: unknown): SideFailure[] {
-  if (error instanceof SideFailure) return [error];
-  if (error instanceof AggregateError) return error.errors.flatMap(sideFailuresOf);
-  throw error;
 }

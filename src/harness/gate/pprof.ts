@@ -1,11 +1,9 @@
 /** Go's profiles as stacks. Source: profile.proto of google/pprof. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { Profile, StringTable } from 'pprof-format';
-import { OperationError } from '../../common/base/errors.ts';
+import { errorCode, OperationError } from '../../common/base/errors.ts';
+import { INPUT_LIMITS, limitText } from '../../common/base/input-limits.ts';
 import type { Stack } from '../judge/gate/growth.ts';
-
-/** Far more than a profile of etcd. */
-const MOST_BYTES = 256 * 1024 ** 2;
 
 const OF_PROFILER = /^(runtime|net\/http)\/pprof\./;
 
@@ -19,9 +17,18 @@ export function stacksOf(file: Uint8Array, measured: string, counted = measured)
   const [costAt, samplesAt] = [measured, counted].map((name) =>
     sampleType.findIndex(({ type }) => textOf(type) === name),
   );
+  if (costAt === -1 || samplesAt === -1) throw notAProfile(`has no "${measured}"`);
+  let frames = 0;
+  const functionsAt = (id: number | bigint): string[] => {
+    const found = inlined.get(id);
+    if (found === undefined) throw notAProfile('is cut off');
+    // A small file can name one long location again and again.
+    if ((frames += found.length) > INPUT_LIMITS.goProfile.most) throw tooLarge();
+    return found;
+  };
   return sample
     .map(({ locationId, value }) => ({
-      functions: locationId.flatMap((id) => inlined.get(id) ?? []).reverse(),
+      functions: locationId.flatMap(functionsAt).reverse(),
       cost: Number(value[costAt!] ?? 0),
       samples: Number(value[samplesAt!] ?? 0),
     }))
@@ -30,10 +37,19 @@ export function stacksOf(file: Uint8Array, measured: string, counted = measured)
 
 function decode(file: Uint8Array): Profile {
   try {
-    return Profile.decode(gunzipSync(file, { maxOutputLength: MOST_BYTES }));
-  } catch {
-    throw new OperationError('/debug/pprof did not answer with a profile: name the member itself, not a proxy');
+    return Profile.decode(gunzipSync(file, { maxOutputLength: INPUT_LIMITS.goProfile.most }));
+  } catch (error) {
+    throw errorCode(error) === 'ERR_BUFFER_TOO_LARGE' ? tooLarge() : notAProfile('is no profile');
   }
+}
+
+function notAProfile(why: string): OperationError {
+  return new OperationError(`the answer of /debug/pprof ${why}: name the member itself, not a proxy`);
+}
+
+function tooLarge(): OperationError {
+  const limit = limitText(INPUT_LIMITS.goProfile);
+  return new OperationError(`the answer of /debug/pprof is over the limit of ${limit}: open it with go tool pprof`);
 }
 
 /** A file for `go tool pprof` of stacks whose costs are nanoseconds. */

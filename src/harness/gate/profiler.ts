@@ -18,7 +18,9 @@ export interface Profiled {
   readonly signal: AbortSignal;
 }
 
-/** The signal ends a request long before. */
+export const PROFILER_FLAG = '--enable-pprof';
+
+/** Beyond the time that a profile is asked to take. */
 const TIMEOUT_MS = 60_000;
 /** Go's runtime.MemProfileRate. */
 const BYTES_PER_SAMPLE = 512 * 1024;
@@ -26,12 +28,15 @@ const BYTES_PER_SAMPLE = 512 * 1024;
 const CONTENTIONS_PER_SAMPLE = 5;
 /** No divisor of a turn, or of etcd's timers. */
 const LOOK_EVERY_MS = 13;
+/** Each look stops the member for a moment, and is kept until the end. Assumed: enough for a stall of a hundredth of the time. */
+const MOST_LOOKS = 1_500;
 /** Goroutines that wait for each other, or for a client, hold nothing up themselves. */
 const BLOCKING = /^(time\.Sleep$|syscall\.)/;
 
-async function get(path: string, { url, tls, signal }: Profiled): Promise<Uint8Array> {
-  const { status, body } = await httpGetBytes(`${url}/debug/pprof/${path}`, TIMEOUT_MS, tls, { signal });
-  if (status === 404) throw new OperationError(`${new URL(url).host} has no profiler: start it with --enable-pprof`);
+async function get(path: string, { url, tls, signal }: Profiled, seconds = 0): Promise<Uint8Array> {
+  const timeoutMs = TIMEOUT_MS + 1_000 * seconds;
+  const { status, body } = await httpGetBytes(`${url}/debug/pprof/${path}`, timeoutMs, tls, { signal });
+  if (status === 404) throw new OperationError(`${new URL(url).host} has no profiler: start it with ${PROFILER_FLAG}`);
   if (status !== 200)
     throw new OperationError(`${url}/debug/pprof/${path} answered ${status}: try again while nobody else profiles it`);
   return body;
@@ -42,18 +47,39 @@ export async function assertProfiler(member: Profiled): Promise<void> {
   await get('goroutine', member);
 }
 
-export async function recordMemory(member: Profiled): Promise<Recordings> {
-  // Without a collection, the profile is that of the last one.
-  const file = await get('heap?gc=1', member);
+/** Without a collection, the profile is that of the last one. */
+export function heapProfile(member: Profiled): Promise<Uint8Array> {
+  return get('heap?gc=1', member);
+}
+
+/** The mean of these heap profiles, with the last of them as its file. */
+export function memoryIn(files: readonly Uint8Array[]): Recordings {
   const of = (measured: string): Stack[] =>
-    stacksOf(file, measured).map((stack) => ({ ...stack, samples: stack.cost / BYTES_PER_SAMPLE }));
+    files
+      .flatMap((file) => stacksOf(file, measured))
+      .map((stack) => ({ ...stack, cost: stack.cost / files.length, samples: stack.cost / BYTES_PER_SAMPLE }));
+  const file = files.at(-1)!;
   return { heap: { file, stacks: of('inuse_space') }, allocations: { file, stacks: of('alloc_space') } };
+}
+
+export interface Heap {
+  /** Counted, not estimated from samples. */
+  readonly bytes: number;
+  readonly file: Uint8Array;
+}
+
+/** What two garbage collections leave. Only the second empties Go's pools. */
+export async function collectedHeap(member: Profiled): Promise<Heap> {
+  const file = await heapProfile(member);
+  const [, bytes] = /^# HeapAlloc = (\d+)$/m.exec(Buffer.from(await get('heap?gc=1&debug=1', member)).toString()) ?? [];
+  if (bytes === undefined) throw new OperationError(`${member.url}/debug/pprof/heap has no size of the heap`);
+  return { bytes: Number(bytes), file };
 }
 
 export async function recordTime(member: Profiled, seconds: number, isLoaded: () => boolean): Promise<Recordings> {
   const [cpu, locks, blocked] = await Promise.all([
-    get(`profile?seconds=${seconds}`, member),
-    get(`mutex?seconds=${seconds}`, member),
+    get(`profile?seconds=${seconds}`, member, seconds),
+    get(`mutex?seconds=${seconds}`, member, seconds),
     blockedStacks(member, seconds, isLoaded),
   ]);
   const waits = stacksOf(locks, 'delay', 'contentions');
@@ -74,7 +100,7 @@ async function blockedStacks(member: Profiled, seconds: number, isLoaded: () => 
   const looks: Uint8Array[] = [];
   while (isLoaded() && clock.nowMs() - startMs < 1_000 * seconds) {
     looks.push(await get('goroutine', member));
-    await pause(clock, LOOK_EVERY_MS);
+    await pause(clock, Math.max(LOOK_EVERY_MS, (1_000 * seconds) / MOST_LOOKS));
   }
   const nsPerLook = (1e6 * (clock.nowMs() - startMs)) / looks.length;
   return looks

@@ -1,9 +1,8 @@
 /** Which loads a gate sends, and what it leaves out. */
 import { UsageError } from '../../common/base/errors.ts';
 import type { Backup } from '../backup/for-load.ts';
-import { COVERAGE_NOTE, type MetricResult } from '../results/gate.ts';
-import { isMemory, type MetricName } from '../judge/gate/metrics.ts';
-import { formatBytes } from '../results/run/index.ts';
+import type { TargetSpec } from '../cluster/index.ts';
+import { budgetOfRoundsS, LEAST_ROUNDS, roundsIn } from '../judge/gate/rounds.ts';
 import { compacts, hasLargePreload, loadProfile } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import { DEFAULT_FIGURES, figuresOfProfile, type FiguresOf } from './figures.ts';
@@ -23,7 +22,15 @@ export interface Scenario {
   readonly isOnFresh?: boolean;
 }
 
+/** The load under which both sides stay up. Its profile is that of one round. */
+export interface Stage extends Pick<Scenario, 'name' | 'subject' | 'profile'> {
+  readonly rounds: number;
+}
+
 export interface GatePlan {
+  /** For the stage and the pairs together. */
+  readonly budgetS: number;
+  readonly stage?: Stage | undefined;
   readonly scenarios: readonly Scenario[];
   readonly databaseBytes: number;
   /** The sides begin with it instead of being filled. */
@@ -39,6 +46,7 @@ interface Wishes {
   readonly loads: readonly Profile[];
   readonly databaseBytes: number | undefined;
   readonly backup?: Backup | undefined;
+  readonly budgetS?: number | undefined;
   readonly allowFill: boolean;
   readonly allowCompaction: boolean;
 }
@@ -55,8 +63,50 @@ const LAGGING = 'gate/lagging-watches';
 const READS = 'gate/reads';
 const COMPACTION = 'gate/compaction';
 
+export const STAGE = 'gate/cluster';
+/** The fewest that replicate and survive a failure, as control planes have them. */
+export const STAGE_MEMBERS = 3;
+/** Without --time-budget. A given one is divided in the same proportion. */
+const BUDGET_S = { stage: budgetOfRoundsS(LEAST_ROUNDS), pairs: 300 };
+export const DEFAULT_BUDGET_S = BUDGET_S.stage + BUDGET_S.pairs;
+/** Three members cannot share an address, a name or a folder. */
+const OF_ONE_MEMBER = /^--?(listen-|advertise-|initial-advertise-|initial-cluster=|config-file|data-dir|wal-dir|name=)/;
+
+export function isOfGate(name: string): boolean {
+  return name === STAGE || DEFAULT_FIGURES.has(name);
+}
+
 /** What cannot be done is refused with UsageError if the user named it, and otherwise left out. */
-export function planGate(wishes: Wishes, hasRunningSide: boolean): GatePlan {
+export function planGate(wishes: Wishes, sides: readonly TargetSpec[]): GatePlan {
+  const pairs = planPairs(
+    wishes,
+    sides.some(({ kind }) => kind === 'endpoints'),
+  );
+  const whole = loadProfile(STAGE);
+  const subject = whole.description;
+  const obstacle = stageObstacle(wishes, sides);
+  if (obstacle !== undefined) {
+    if (wishes.profile.includes(STAGE)) throw new UsageError(`--profile ${STAGE}: ${obstacle}`);
+    const leftOut = [...pairs.leftOut, `${subject} (${obstacle})`];
+    return { ...pairs, leftOut, budgetS: wishes.budgetS ?? BUDGET_S.pairs };
+  }
+  const usualS = pairs.scenarios.length === 0 ? BUDGET_S.stage : DEFAULT_BUDGET_S;
+  const { budgetS = usualS } = wishes;
+  const { count, loadS } = roundsIn((budgetS * BUDGET_S.stage) / usualS);
+  const profile = { ...whole, phases: whole.phases.map((phase) => ({ ...phase, duration: 1_000 * loadS })) };
+  return { ...pairs, budgetS, stage: { name: STAGE, subject, profile, rounds: count } };
+}
+
+function stageObstacle({ profile, budgetS = Infinity }: Wishes, sides: readonly TargetSpec[]): string | undefined {
+  if (sides.some(({ kind }) => kind === 'endpoints')) return 'it starts its own members, so no side may be host:port';
+  const flag = sides.flatMap((side) => ('flags' in side && side.flags) || []).find((one) => OF_ONE_MEMBER.test(one));
+  if (flag !== undefined) return `three members cannot share ${flag.split('=')[0]}`;
+  if (profile.includes(STAGE)) return undefined;
+  if (profile.length > 0) return `add --profile ${STAGE}`;
+  return budgetS < DEFAULT_BUDGET_S ? `it needs --time-budget ${DEFAULT_BUDGET_S / 60}m` : undefined;
+}
+
+function planPairs(wishes: Wishes, hasRunningSide: boolean): Omit<GatePlan, 'budgetS' | 'stage'> {
   const mayFill = !hasRunningSide || wishes.allowFill;
   const { databaseBytes = mayFill ? DEFAULT_DATABASE_BYTES : 0 } = wishes;
   const obstacleOf = ({ name, profile }: Scenario): string | undefined => {
@@ -81,7 +131,8 @@ export function planGate(wishes: Wishes, hasRunningSide: boolean): GatePlan {
     else leftOut.push(`${scenario.subject} (${obstacle})`);
   }
   scenarios.sort((a, b) => Number(a.isOnEmpty ?? false) - Number(b.isOnEmpty ?? false));
-  return { scenarios, databaseBytes: scenarios[0]?.isOnEmpty ? 0 : databaseBytes, backup: wishes.backup, leftOut };
+  const isFilled = scenarios.some(({ isOnEmpty }) => !isOnEmpty);
+  return { scenarios, databaseBytes: isFilled ? databaseBytes : 0, backup: wishes.backup, leftOut };
 }
 
 function bySource({ name, profile, figuresOf }: Scenario): Scenario[] {
@@ -97,7 +148,7 @@ function scenariosOf({ profile: names, loads }: Wishes): Map<string, Scenario> {
   const wanted = new Set(names.length === 0 ? DEFAULT_FIGURES.keys() : names);
   const scenarios = new Map<string, Scenario>();
   let isSameWork = true;
-  const typed = [...wanted].filter((name) => !DEFAULT_FIGURES.has(name));
+  const typed = [...wanted].filter((name) => !isOfGate(name));
   for (const [i, profile] of loads.entries()) {
     const { name } = profile;
     const action = profile.actions.find((each) => each.do !== 'compact');
@@ -126,34 +177,4 @@ function scenariosOf({ profile: names, loads }: Wishes): Map<string, Scenario> {
     scenarios.set(name, { name, subject: profile.description, profile, figuresOf });
   }
   return scenarios;
-}
-
-/** Only what has a metric that can fail the gate counts as covered. */
-export function coverageNotes(
-  { scenarios, databaseBytes, backup, leftOut }: GatePlan,
-  scenarioOf: ReadonlyMap<MetricName, Scenario>,
-  results: readonly MetricResult[],
-): string[] {
-  const judged = results.filter(({ action, obstacle }) => action === 'fail' && !obstacle).map(({ metric }) => metric);
-  const limited = results
-    .filter(({ obstacle }) => obstacle === 'generator')
-    .map(({ metric }) => scenarioOf.get(metric));
-  const subjects = [
-    ...scenarios.map((each) => ({
-      text: each.subject,
-      isJudged: !limited.includes(each) && judged.some((key) => scenarioOf.get(key) === each),
-    })),
-    { text: 'CPU time', isJudged: judged.some((key) => key.includes('cpuMsPer')) },
-    { text: 'memory', isJudged: judged.some((key) => isMemory(key)) },
-  ];
-  const covered = subjects.filter(({ isJudged }) => isJudged).map(({ text }) => text);
-  if (covered.length === 0) return [];
-  const missing = [...leftOut, ...subjects.filter(({ isJudged }) => !isJudged).map(({ text }) => text)];
-  const size = formatBytes(databaseBytes);
-  const filled = databaseBytes === 0 ? 'was not filled' : `was filled with ${size} of objects and history`;
-  const database = backup === undefined ? filled : `was a copy of the backup of ${size}`;
-  return [
-    `${COVERAGE_NOTE}${covered.join('; ')}. The database ${database}.`,
-    ...(missing.length === 0 ? [] : [`Not covered: ${missing.join('; ')}.`]),
-  ];
 }

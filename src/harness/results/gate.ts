@@ -14,6 +14,7 @@ const MetricResultSchema = object({
   /** `warn`: the metric never decides the gate. */
   action: z.enum(['fail', 'warn']),
   text,
+  /** For a metric of the stage in which both sides stay up: its rounds. */
   pairs: number,
   /** Medians. */
   ...fields(number.optional(), ...SIDES),
@@ -23,6 +24,10 @@ const MetricResultSchema = object({
   smallestEffect: number.optional(),
   /** The smallest regression that this gate would have found in nine of ten cases: 0.08 is 8 %. Absent with too few pairs. */
   couldHaveSeen: number.optional(),
+  /** If their count decides: the rounds in which it was over its limit, or the pairs in which it was over twice that. */
+  worseIn: number.optional(),
+  /** With `worseIn`: the largest ratio. A baseline below the metric's floor counts as the floor. */
+  worstRatio: number.optional(),
   /** The last day of an accepted regression that has raised the smallest effect. */
   acceptedUntil: text.optional(),
   /** Gives only this metric's scenario to `--profile`. */
@@ -42,6 +47,17 @@ const PairSchema = object({
   diskMs: number.optional(),
 });
 export type Pair = z.infer<typeof PairSchema>;
+
+/** One entry for each second of the load; null if it is unknown. `rssBytes` is that of the largest member. */
+const RoundSeriesSchema = object({
+  ...fields(listOf(number.nullable()), 'longestMs', 'rssBytes'),
+  /** The seconds in which a lease expired. */
+  expiries: listOf(number),
+});
+
+/** Both sides, with three members each and the same load at the same time. */
+const RoundSchema = PairSchema.extend({ series: object(fields(RoundSeriesSchema, ...SIDES)) });
+export type Round = z.infer<typeof RoundSchema>;
 
 const SideSchema = object({
   /** As it was typed. */
@@ -93,11 +109,12 @@ export const GateSchema = documentOf('gate', {
   explanation: ExplanationSchema.optional(),
   /** Every slice, so that other tools can judge again. */
   pairs: listOf(PairSchema).default([]),
+  rounds: listOf(RoundSchema).optional(),
 });
 export type GateDocument = z.infer<typeof GateSchema>;
 
 /** One line for a file that follows the results over time. */
-export function historyLine({ pairs, ...rest }: GateDocument): string {
+export function historyLine({ pairs, rounds: _rounds, ...rest }: GateDocument): string {
   const explanation = rest.explanation && { ...rest.explanation, frames: undefined };
   return `${JSON.stringify({ ...rest, explanation, pairCount: pairs.length })}\n`;
 }

@@ -47,3 +47,4 @@ export type { RunParts } from './summarize.ts';
 export { assertWatchesFit, hasLaggingWatches } from './watches.ts';
 export { generatorsFor } from './generator-count.ts';
 export { CONNECT_DEFAULTS } from './generators.ts';
+export type { SecondRecord } from './worker/recorder.ts';

@@ -23,7 +23,7 @@ export interface ServerUse {
 }
 
 /** /metrics of a loaded member. */
-const METRICS_TIMEOUT_MS = 5_000;
+export const METRICS_TIMEOUT_MS = 5_000;
 
 type Moment = 'before the load' | 'after the load';
 

@@ -5,6 +5,8 @@ import { OperationError, errorMessage } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlClient } from '../cluster/control/index.ts';
 import type { Member, Target } from '../cluster/index.ts';
+import type { Reading } from '../cluster/metrics/readings.ts';
+import { sampleMembers } from '../cluster/metrics/sampler.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
 import { formatBytes } from '../results/run/index.ts';
 import { dryRun, measuredMs, preloadedObjects, type Profile } from '../workload/index.ts';
@@ -14,7 +16,7 @@ import { fillDatabase } from './fill.ts';
 import { finalAudit } from './final-audit.ts';
 import type { Reports } from './generators.ts';
 import { assertSafe, cleanUp, compactHistory, prefixOfRun } from './safety.ts';
-import { countersOf, useBetween, type ServerUse } from './slice-counters.ts';
+import { countersOf, METRICS_TIMEOUT_MS, useBetween, type ServerUse } from './slice-counters.ts';
 import type { SliceKeys, SliceLoads } from './slice-loads.ts';
 import { requestsOf, type SliceRequests } from './slice-requests.ts';
 import { auditWatches } from './watches.ts';
@@ -122,6 +124,15 @@ export class SliceTarget {
   /** Of a running cluster, the leader may not be among the endpoints. Then the first of them stands for it. */
   leader(): Promise<Member> {
     return leaderOf(this.target, this.control).catch(() => this.target.members[0]!);
+  }
+
+  /** Reads the metrics of every member once a second, until it is aborted. */
+  sample(clock: Clock, onReading: (reading: Reading) => void): { abort: () => Promise<void> } {
+    const { target, control, prefix: key } = this;
+    const members = target.members.map(({ name, metricsUrl }) => ({ name, metricsUrl }));
+    const limits = { callTimeoutMs: METRICS_TIMEOUT_MS, metricsTimeoutMs: METRICS_TIMEOUT_MS };
+    const asked = { endpoints: [], ping: 'status', asksMetricsLast: false, countedThreads: 'all threads' } as const;
+    return sampleMembers({ ...asked, ...limits, members, control, key, tls: target.connection.tls, clock, onReading });
   }
 
   /** Starts members that were started here anew, without data. */
@@ -286,7 +297,7 @@ function withOwnObjects(profiles: readonly Profile[]): Profile[] {
 }
 
 export function mayWrite({ sources }: Profile): boolean {
-  return sources.some(({ model }) => !['get', 'list', 'list-keys', 'cached-list', 'count'].includes(model));
+  return sources.some(({ model }) => !['get', 'list', 'list-keys', 'cached-list', 'count', 'watch'].includes(model));
 }
 
 export function preloadedBytes(profiles: readonly Profile[]): number {

@@ -7,10 +7,10 @@ import { writeNewFile } from './new-file.ts';
 /** A directory that takes no file costs only the profiles, and not the result of the gate. */
 export async function storeProfiles(
   { explanation, files }: { explanation: Explanation; files?: Readonly<Record<Side, Uint8Array>> },
-  directory: string,
+  directory: string | undefined,
   startedAt: string,
 ): Promise<{ explanation: Explanation; notes: string[] }> {
-  if (files === undefined) return { explanation, notes: [] };
+  if (files === undefined || directory === undefined) return { explanation, notes: [] };
   const pathOf = (side: Side): string => join(directory, `${startedAt.replaceAll(/[-:]|\..*/g, '')}-${side}.pprof`);
   try {
     for (const side of SIDES) await writeNewFile('--output', pathOf(side), files[side]);

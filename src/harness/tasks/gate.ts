@@ -10,10 +10,16 @@ import { parseYaml, readUserText } from '../../common/platform/user-file.ts';
 import { withLines } from '../../common/platform/yaml-lines.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { checkTarget, freeBytesOf, releasedEtcd, RELEASES_URL, type TargetSpec } from '../cluster/index.ts';
-import { DEFAULT_FIGURES } from '../gate/figures.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../gate/measure.ts';
 import { acceptRegressions, assertRulesApply, parseRules, type AcceptedRules } from '../gate/rules.ts';
-import { DEFAULT_DATABASE_BYTES, planGate, type GatePlan } from '../gate/scenarios.ts';
+import {
+  DEFAULT_BUDGET_S,
+  DEFAULT_DATABASE_BYTES,
+  isOfGate,
+  planGate,
+  STAGE_MEMBERS,
+  type GatePlan,
+} from '../gate/scenarios.ts';
 import { parseSide, versionOf } from '../gate/side.ts';
 import { environmentOf } from '../host/environment.ts';
 import { selfTestVerdict } from '../judge/gate/decide.ts';
@@ -21,8 +27,10 @@ import { SIDES, type GateDocument, type Side } from '../results/gate.ts';
 import { defaultRules, METRIC_NAMES } from '../judge/gate/metrics.ts';
 import type { ResultOf } from '../report/index.ts';
 import { clusterField, formatBytes } from '../results/run/index.ts';
+import { sum } from '../results/stats/index.ts';
 import { assertEndpointsSafe, generatorsFor, preloadedBytes, withRoomFor } from '../runner/index.ts';
 import { storeProfiles } from '../store/profiles.ts';
+import { dryRun } from '../workload/index.ts';
 import { commandText, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from './live-etcd.ts';
@@ -56,8 +64,7 @@ export const GATE_OPTIONS = {
   budgetS: option(
     '--time-budget',
     measuredSeconds,
-    'Longest time to measure; the gate ends earlier if it is decided',
-    '5m',
+    `Longest time to measure; the gate ends earlier if it is decided (default: ${DEFAULT_BUDGET_S / 60}m, and less with --profile)`,
   ),
   rules: option('--rules', text('FILE'), 'YAML file with the metrics, their smallest effects and actions'),
   accepted: option('--accepted', text('FILE'), 'YAML file with regressions that are accepted until a day'),
@@ -77,7 +84,11 @@ export const GATE_OPTIONS = {
   liveEtcdAtRisk: LIVE_ETCD_OPTION,
 };
 
-type GateArgs = Values<typeof GATE_OPTIONS>;
+/** Without `output`, no profile is stored. */
+type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & { readonly output: string | undefined };
+
+/** The candidate cannot be started. Unlike other errors, that may be over with the next commit. */
+export class CandidateError extends OperationError {}
 
 export async function gateTask(given: GateArgs, context: TaskContext): Promise<GateDocument> {
   const { baseline, candidate } = given;
@@ -116,24 +127,25 @@ async function gateOf(
   context: TaskContext,
 ): Promise<GateDocument> {
   const { clock, signal, progress } = context;
-  const own = [...new Set(args.profile)].filter((name) => !DEFAULT_FIGURES.has(name));
+  const own = [...new Set(args.profile)].filter((name) => !isOfGate(name));
   const loads = profilesOf({ ...args, profile: own }, context);
-  const plan = planGate(
-    { ...args, loads },
-    parsed.some(({ kind }) => kind === 'endpoints'),
-  );
+  const plan = planGate({ ...args, loads }, parsed);
   const { rulesFor, notes } = rulesOf(args, plan, context);
   assertMeasurable(rulesFor(METRIC_NAMES), parsed);
   assertSpace(parsed, plan);
   const generators = args.generators ?? generatorsFor(plan.scenarios.map(({ profile }) => profile));
   assertOpenFilesSuffice(generators);
-  const baseline = await withBinary(withFlags(parsed[0], plan), args, context);
-  const candidate = await withBinary(withFlags(parsed[1], plan), args, context);
-  for (const side of [baseline, candidate]) {
+  const ready = async (typed: TargetSpec): Promise<TargetSpec> => {
+    const side = await withBinary(withFlags(typed, plan), args, context);
     await checkTarget(side);
     if (side.kind === 'endpoints') await assertEndpointsSafe(side.connection, args.allowKubernetes);
     else await assertStartable(side, args, 'members=3 on both sides');
-  }
+    return side;
+  };
+  const baseline = await ready(parsed[0]);
+  const candidate = await ready(parsed[1]).catch((error: unknown) => {
+    throw error instanceof OperationError ? new CandidateError(error.message, { cause: error.cause }) : error;
+  });
   const startedAt = new Date(clock.wallMs()).toISOString();
   const { versions, snapshots, explained, ...measured } = await measureGate({
     baseline,
@@ -141,7 +153,6 @@ async function gateOf(
     plan,
     generators,
     rulesFor,
-    budgetS: args.budgetS,
     allowKubernetes: args.allowKubernetes,
     mayExplain: args.explain !== false,
     isExplainAsked: args.explain === true,
@@ -184,14 +195,18 @@ function withFlags(side: TargetSpec, plan: GatePlan): TargetSpec {
   return { ...side, flags: withRoomFor(contentBytes(plan), flags, plan.backup && 'a smaller backup') };
 }
 
-/** Each member has its data and a copy of it. */
+/** In the pairs, each member has its data and a copy of it. The stage has ended before. */
 function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
-  const members = new Map<number, number>();
+  const ofStage =
+    plan.stage && sum(dryRun({ profile: plan.stage.profile, seed: 1 }).sources, (one) => one.writtenBytes ?? 0);
+  const devices = new Map<number, number>();
   for (const side of sides.filter((each) => each.kind !== 'endpoints')) {
     const folder = side.dataRoot ?? tmpdir();
     const { dev } = statSync(folder);
-    members.set(dev, (members.get(dev) ?? 0) + side.members);
-    const neededBytes = members.get(dev)! * memberBytes(2 * contentBytes(plan));
+    const stageBytes = ofStage === undefined ? 0 : Math.max(STAGE_MEMBERS, side.members) * memberBytes(ofStage);
+    const neededBytes =
+      (devices.get(dev) ?? 0) + Math.max(stageBytes, side.members * memberBytes(2 * contentBytes(plan)));
+    devices.set(dev, neededBytes);
     if (neededBytes <= freeBytesOf(folder)) continue;
     throw new OperationError(
       `${folder} has ${formatBytes(freeBytesOf(folder))} free, but the gate needs about ${formatBytes(neededBytes)}: ` +

@@ -125,10 +125,13 @@ function merge(including: Profile, part: Profile): Profile {
     }
     objects[name] = object;
   }
+  // Several profiles have the health check of kube-apiserver, and a cluster has it once.
+  const isNew = (source: Source): boolean =>
+    'object' in source || !including.sources.some(({ name, model }) => name === source.name && model === source.model);
   return {
     ...including,
     objects,
-    sources: concatUnique(including, part, 'sources'),
+    sources: concatUnique(including, { ...part, sources: part.sources.filter(isNew) }, 'sources'),
     watches: concatUnique(including, part, 'watches'),
     actions: [...including.actions, ...part.actions],
   };

@@ -1,6 +1,6 @@
 /** Consistency checks while the load runs: the revisions of answers, and the events of watches. */
 import type { ByteString } from '../../common/base/bytes.ts';
-import type { LoadMethod } from './model.ts';
+import type { Call } from './model.ts';
 
 /** Each checker keeps only its first violations as text. */
 const MOST_LINES = 5;
@@ -16,7 +16,7 @@ export class RevisionChecker {
   readonly violations: string[] = [];
 
   /** `highestAtSend`: the value of `highest` when the request was sent. */
-  answered(method: LoadMethod, revision: number, wrote: boolean, highestAtSend: number): void {
+  answered(method: Call['method'], revision: number, wrote: boolean, highestAtSend: number): void {
     // Other methods are answered from the state of one member and may be behind.
     if (method !== 'put' && method !== 'txn' && method !== 'range') return;
     if (revision < highestAtSend || (wrote && revision === highestAtSend)) {

@@ -44,6 +44,9 @@ interface DryRunOptions {
 /** A longer load is estimated from its first requests, and a larger preload from its first objects. */
 const MOST_SAMPLED = 60_000;
 
+/** A closed loop has no schedule, so only its classes of requests are looked for. Assumed: enough to meet one of a hundred. */
+const CLOSED_LOOP_OPERATIONS = 500;
+
 export function dryRun(options: DryRunOptions): DryRun {
   const profile = fitProfile(options.profile, options);
   const keyspace = keyspaceOf(profile, '/dry-run', options.seed);
@@ -101,6 +104,12 @@ function simulate(
   const stepsOf = rehearsal(profile, keyspace);
   const sums = profile.sources.map(() => ({ operations: 0, requests: 0, writtenBytes: 0 }));
   const plan = planOperations(profile, seed);
+  for (const loop of plan.closed) {
+    for (let i = 0; i < CLOSED_LOOP_OPERATIONS; i++) {
+      const operation = loop.next((i * plan.durationMs) / CLOSED_LOOP_OPERATIONS);
+      for (const step of stepsOf(operation)) if (step.kind === 'send') classes.add(step.call.class);
+    }
+  }
   let requests = 0;
   for (let operation = plan.next(); operation !== undefined; operation = plan.next()) {
     const sum = sums[operation.source]!;

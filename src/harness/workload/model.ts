@@ -40,7 +40,13 @@ export type LoadRequest =
 
 export type LoadMethod = LoadRequest['method'];
 
-export type Call = LoadRequest & {
+/** It is answered when the watch is created, and then closes it. */
+interface WatchOpening {
+  readonly method: 'watch';
+  readonly request: MessageInput<'WatchCreateRequest'>;
+}
+
+export type Call = (LoadRequest | WatchOpening) & {
   /** The name under which reports show this request, such as `create pods`. */
   readonly class: string;
   /** What the request changes if it succeeds. */

@@ -6,7 +6,7 @@ import { leaseModel } from './lease-model.ts';
 import { mixedModel } from './mixed-model.ts';
 import type { Model, ModelContext, ObjectPicker, ModelRecord, Round, Starts } from './model.ts';
 import { podModel } from './pod-model.ts';
-import { cachedListModel, countModel, getModel, listKeysModel, listModel } from './read-models.ts';
+import { cachedListModel, countModel, getModel, listKeysModel, listModel, watchModel } from './read-models.ts';
 import { rolloutModel } from './rollout-model.ts';
 import { applyModel, createModel, replaceModel, updateModel } from './write-models.ts';
 
@@ -23,6 +23,7 @@ export const MODELS = [
   listKeysModel,
   cachedListModel,
   countModel,
+  watchModel,
   mixedModel,
   leaseModel,
   masterleaseModel,

@@ -1,5 +1,5 @@
 /**
- * Models that read objects as kube-apiserver does: get, list, list-keys, cached-list and count.
+ * Models that read objects as kube-apiserver does: get, list, list-keys, cached-list, count and watch.
  *
  * Source of the requests: recorded from kube-apiserver 1.34.4 (test/golden/kubernetes/kube-apiserver.json); before that,
  * etcd's client/v3/kubernetes and pkg/storage/etcd3 of kubernetes/apiserver.
@@ -74,6 +74,20 @@ export const countModel = objectModel({
   fields: {},
   picks: () => NO_OBJECT,
   start: (source, { keyspace }) => wholeResource(keyspace.of(source.object), 'count', { countOnly: true }),
+});
+
+export const watchModel = objectModel({
+  name: 'watch',
+  summary: 'Opens a watch of a resource, and closes it as soon as it is created.',
+  fields: {},
+  picks: () => NO_OBJECT,
+  start: (source, { keyspace }) => {
+    const { resourcePrefix, kind } = keyspace.of(source.object);
+    // The start revision 0 stands for the current one.
+    const request = { ...watchRequest(resourcePrefix, 0, false), startRevision: 0 };
+    const call: Call = { class: `watch ${kind.resource}`, method: 'watch', request };
+    return () => once(call);
+  },
 });
 
 /** A linearizable Range of one key. */

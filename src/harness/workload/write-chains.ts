@@ -4,7 +4,7 @@ import { measuredMs } from './compose.ts';
 import { asPods } from './jobs-model.ts';
 import { rehearsal, valueBytes } from './rehearsal.ts';
 import { keyspaceOf } from './keyspace.ts';
-import type { LoadMethod, Operation } from './model.ts';
+import type { Call, Operation } from './model.ts';
 import { hasRounds } from './models.ts';
 import { planOperations } from './plan.ts';
 import type { Profile } from './profile.ts';
@@ -15,7 +15,7 @@ export interface WriteChain {
   readonly bytes: readonly number[];
 }
 
-const WRITES: readonly LoadMethod[] = ['put', 'txn', 'compact', 'leaseGrant', 'leaseRevoke'];
+const WRITES: readonly Call['method'][] = ['put', 'txn', 'compact', 'leaseGrant', 'leaseRevoke'];
 /** What a log entry has beside its value: the key three times (compare, put, read on conflict) and headers. Estimated. */
 const ENTRY_BYTES = 250;
 /** Bounds the memory. etcdctl's heaviest check has 900,000 in a minute. */

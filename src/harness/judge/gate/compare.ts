@@ -6,7 +6,14 @@ import { differences, loadDifferences, MACHINE, type Difference } from './condit
 import { speedNotes, type SpeedNote } from './machine-speed.ts';
 import { newFaults, wrongAnswer, type RunFault } from './run-faults.ts';
 import { CPU, detailsOf, MEMORY, P50, P99, RATE, standsOut, type RunFigure } from './run-figures.ts';
-import { ERROR_RATES, leastFalseAlarms, worseVerdicts, type ErrorRates, type PairedMetric } from './worse.ts';
+import {
+  ERROR_RATES,
+  judgeMetrics,
+  leastFalseAlarms,
+  type ErrorRates,
+  type Judged,
+  type PairedMetric,
+} from './worse.ts';
 
 export type PairReason = { readonly verdict: Verdict } & (
   | RunFault
@@ -14,7 +21,7 @@ export type PairReason = { readonly verdict: Verdict } & (
   | Ruling<'one-pair'>
   | Ruling<'saturated-runs' | 'partial-runs', { count: number; runs: number }>
   | Ruling<'few-pairs', { metric: PairedMetric; measured: number; needed: number }>
-  | Ruling<'ratio', { metric: PairedMetric } & ReturnType<typeof ratioOf>>
+  | Ruling<'ratio', { metric: PairedMetric } & Judged & ReturnType<typeof ratioOf>>
   | Ruling<'error-rates', { pairs: number } & ErrorRates>
 );
 
@@ -82,10 +89,10 @@ function judgePairs(baselines: readonly Run[], candidates: readonly Run[], error
 }
 
 function judgeFigures(metrics: readonly PairedMetric[], errorRates: ErrorRates): PairReason[] {
-  return worseVerdicts(metrics, errorRates).map((verdict, i) => {
+  return judgeMetrics(metrics, errorRates).map((judged, i) => {
     const metric = metrics[i]!;
     const measured = logRatios(metric.pairs).length;
-    if (measured >= LEAST_PAIRS) return { id: 'ratio', verdict, metric, ...ratioOf(metric.pairs) };
+    if (measured >= LEAST_PAIRS) return { id: 'ratio', ...judged, metric, ...ratioOf(metric.pairs) };
     return { id: 'few-pairs', verdict: 'inconclusive', metric, measured, needed: LEAST_PAIRS };
   });
 }

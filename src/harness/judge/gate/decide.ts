@@ -5,11 +5,14 @@ import { worstVerdict, type Verdict } from '../../results/run/index.ts';
 import { ascending, interpolatedQuantile, logRatios, median, ratioOf } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { metricOf, type Rule } from './metrics.ts';
-import { ERROR_RATES, leastFalseAlarms, worseVerdicts, type PairedMetric } from './worse.ts';
+import { isOfStage, METRIC_NAMES, metricOf, type Rule } from './metrics.ts';
+import { ERROR_RATES, judgeMetrics, leastFalseAlarms, type Judged, type PairedMetric } from './worse.ts';
 
 /** The regression that a gate `could have seen` is found in nine of ten gates. */
 const POWER = 0.9;
+
+/** The share of the false alarms that is left to the stage in which both sides stay up. */
+export const ROUNDS_ERROR_SHARE = 0.02;
 
 /**
  * When the pairs are judged, as shares of the time budget. Each look may use its share of the error rates; all shares together
@@ -17,7 +20,7 @@ const POWER = 0.9;
  * A look waits for `leastPairs`: with fewer, the first could pass hardly any metric, and the second could fail none.
  */
 export const LOOKS = [
-  { atShare: 0.25, errorShare: 0.1, leastPairs: 9 },
+  { atShare: 0.25, errorShare: 0.1 - ROUNDS_ERROR_SHARE, leastPairs: 9 },
   { atShare: 0.5, errorShare: 0.2, leastPairs: 15 },
   { atShare: 0.75, errorShare: 0.3, leastPairs: 18 },
   { atShare: 1, errorShare: 0.4, leastPairs: 0 },
@@ -33,7 +36,7 @@ type MetricFigures = Omit<MetricResult, 'text'>;
 
 /** `doubt` counts only if the verdict is inconclusive. */
 export type MetricRuling =
-  | Ruling<'no-ratio' | 'generator', MetricFigures>
+  | Ruling<'no-ratio' | 'generator' | 'rounds', MetricFigures>
   | Ruling<'ratio', MetricFigures & { doubt: 'noisy-disk' | 'near-limit' | 'few-pairs' }>;
 
 /** `moved` is 0.3 if the slow probes took 30 % longer than the fast ones. */
@@ -53,23 +56,22 @@ export function decide(pairs: readonly Pair[], rules: readonly Rule[], look: num
   const errorRates = { falseAlarms: ERROR_RATES.falseAlarms * errorShare, missed: ERROR_RATES.missed * errorShare };
   const measured = measuredRules(pairs, rules);
   // A metric that only warns takes nothing from the error rate of those that decide.
-  const verdicts = new Map<Rule, Verdict>();
+  const judged = new Map<Rule, Judged>();
   for (const action of ['fail', 'warn'] as const) {
     const group = measured.filter((rule) => rule.action === action);
-    worseVerdicts(group, errorRates).forEach((verdict, i) => verdicts.set(group[i]!, verdict));
+    judgeMetrics(group, errorRates).forEach((one, i) => judged.set(group[i]!, one));
   }
   const disk = diskSteadiness(pairs, rules);
   const blamesDisk = (rule: Rule): boolean =>
-    verdicts.get(rule) === 'inconclusive' &&
+    judged.get(rule)!.verdict === 'inconclusive' &&
     metricOf(rule.metric).followsDisk &&
     (disk.moved ?? 0) > rule.smallestEffect;
   // Holm's correction divides the rate by the number of metrics for the first one.
   const z = normalQuantile(POWER) - normalQuantile(errorRates.falseAlarms / Math.max(1, measured.length));
   const results = measured.map((rule): MetricRuling => {
-    const { metric, smallestEffect, action, acceptedUntil } = rule;
-    const [verdict, count] = [verdicts.get(rule)!, logRatios(rule.pairs).length];
-    const [baseline, candidate] = [medianOf(pairs, 'baseline', metric), medianOf(pairs, 'candidate', metric)];
-    const result = { metric, action, verdict, pairs: count, baseline, candidate, smallestEffect, acceptedUntil };
+    const { metric, smallestEffect } = rule;
+    const result = { ...metricFigures(pairs, rule), ...judged.get(rule)!, pairs: logRatios(rule.pairs).length };
+    const { verdict, pairs: count, baseline, candidate } = result;
     const hasVanished = Boolean(baseline) && candidate === 0;
     if (count === 0) return { id: 'no-ratio', ...result, ...(!hasVanished && { obstacle: 'one-sided' }) };
     const { ratio, interval, error } = ratioOf(rule.pairs);
@@ -86,13 +88,24 @@ export function decide(pairs: readonly Pair[], rules: readonly Rule[], look: num
   return { verdict: gateVerdict(results), results, disk: { ...disk, verdict: diskVerdict } };
 }
 
-function measuredRules(pairs: readonly Pair[], rules: readonly Rule[]): (Rule & PairedMetric)[] {
+/** A figure of 0 on both sides means that they do not have it, such as the bytes between the members of one. With a floor it is a result. */
+export function measuredRules(pairs: readonly Pair[], rules: readonly Rule[]): (Rule & PairedMetric)[] {
   return rules.flatMap((rule) => {
-    const { metric } = rule;
-    const figures = pairs.map((pair) => ({ baseline: pair.baseline[metric], candidate: pair.candidate[metric] }));
-    const isMeasured = figures.some(({ baseline, candidate }) => baseline || candidate);
-    return isMeasured ? [{ ...metricOf(metric), ...rule, pairs: figures }] : [];
+    const metric = metricOf(rule.metric);
+    const figures = pairs.map((pair) => ({
+      baseline: pair.baseline[rule.metric],
+      candidate: pair.candidate[rule.metric],
+    }));
+    const isResult = (value: number | undefined): boolean => Boolean(value === 0 ? metric.floor : value);
+    const isMeasured = figures.some(({ baseline, candidate }) => isResult(baseline) || isResult(candidate));
+    return isMeasured ? [{ ...metric, ...rule, pairs: figures }] : [];
   });
+}
+
+export function metricFigures(pairs: readonly Pair[], rule: Rule): Omit<MetricFigures, 'verdict' | 'pairs'> {
+  const { metric, action, smallestEffect, acceptedUntil } = rule;
+  const [baseline, candidate] = [medianOf(pairs, 'baseline', metric), medianOf(pairs, 'candidate', metric)];
+  return { metric, action, baseline, candidate, smallestEffect, acceptedUntil };
 }
 
 function medianOf(pairs: readonly Pair[], side: Side, figure: string): number | undefined {
@@ -114,15 +127,30 @@ export function openMetrics({ verdict, results }: Decision): MetricRuling[] {
 }
 
 /** Its change as a part of its limit: above 1, it is worse by more than that. */
-export function excessOf({ metric, ratio = 1, smallestEffect = 1 }: MetricFigures): number {
-  return (Math.log(ratio) * (metricOf(metric).better === 'lower' ? 1 : -1)) / Math.log1p(smallestEffect);
+export function excessOf({
+  metric,
+  ratio = 1,
+  baseline = 0,
+  candidate = 0,
+  smallestEffect = 1,
+}: MetricFigures): number {
+  const { better, floor = 0 } = metricOf(metric);
+  const change = baseline < floor ? Math.max(candidate, floor) / floor : ratio;
+  return (Math.log(change) * (better === 'lower' ? 1 : -1)) / Math.log1p(smallestEffect);
+}
+
+/** For sorting: the worst comes first. Of those that failed in the stage, it is the one that can explain the others. */
+export function byBlame(a: MetricFigures, b: MetricFigures): number {
+  const areOfStage = [a, b].every(({ metric, verdict }) => isOfStage(metric) && verdict === 'fail');
+  const place = ({ metric }: MetricFigures): number => METRIC_NAMES.findIndex((name) => name === metric);
+  return areOfStage ? place(a) - place(b) : excessOf(b) - excessOf(a);
 }
 
 /** The metrics that fail the gate, the worst first. A fault of the candidate is none. */
-export function failedMetrics(results: readonly MetricFigures[]): MetricFigures[] {
+export function failedMetrics<Result extends MetricFigures>(results: readonly Result[]): Result[] {
   return results
-    .filter(({ verdict, action, ratio }) => verdict === 'fail' && action === 'fail' && ratio !== undefined)
-    .sort((a, b) => excessOf(b) - excessOf(a));
+    .filter(({ verdict, action, metric }) => verdict === 'fail' && action === 'fail' && metric !== 'candidate')
+    .sort(byBlame);
 }
 
 /** Passes if no gate of equal sides failed, and one passed. */

@@ -1,6 +1,6 @@
 /** What goes wrong on a side of a gate only now and then. The test of the metrics takes such pairs for noise, so they are counted here. */
 import type { Latency, Verdict } from '../../results/run/index.ts';
-import { pShiftAbove } from '../../results/stats/index.ts';
+import { binomialUpperTail } from '../../results/stats/index.ts';
 import { longestMs } from '../disk/bounds.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import type { Ruling } from '../ruling.ts';
@@ -12,6 +12,7 @@ export type Fault = { readonly kind: 'broken' | 'unserved' | 'errors' | 'stall' 
   | Ruling<'bad-backup' | 'no-start' | 'no-service' | 'ended' | 'wrong-answer', { message: string }>
   | Ruling<'failed-requests', { failed: number; scheduled: number; errorCodes: readonly string[] }>
   | Ruling<'stall', { member: string; measured: number }>
+  | Ruling<'unsafe', { writes: number; syncs: number }>
   | Ruling<'election'>
 );
 
@@ -40,6 +41,26 @@ export function faultOfAnswers({ total, operations, violations }: Answers): Faul
   return errorCodes.length > 0 ? { ...fault, kind: 'errors' } : undefined;
 }
 
+/** The syncs of one side's log in a slice. */
+export interface Syncs {
+  readonly writes: number;
+  /** Undefined without metrics. */
+  readonly syncs: number | undefined;
+  /** No two writes were in flight together, so none could share a sync. */
+  readonly isSerial: boolean;
+}
+
+/** Assumed: the counters of writes and syncs are not read at the same instant. */
+const LEAST_SYNCS_PER_SERIAL_WRITE = 0.9;
+
+/** Fewer syncs look like an improvement in every metric. If the baseline leaves them out too, that is the user's choice. */
+export function faultOfSyncs(baseline: Syncs, candidate: Syncs): Fault | undefined {
+  const needed = ({ writes, isSerial }: Syncs): number => (isSerial ? LEAST_SYNCS_PER_SERIAL_WRITE * writes : 1);
+  const { writes, syncs = Infinity } = candidate;
+  const isUnsafe = writes > 0 && syncs < needed(candidate) && (baseline.syncs ?? 0) >= Math.max(1, needed(baseline));
+  return isUnsafe ? { id: 'unsafe', kind: 'broken', writes, syncs } : undefined;
+}
+
 export function faultsOfMember(member: string, syncsAndCommits: readonly Latency[], leaderChanges = 0): Fault[] {
   const [stall] = judgeDisk([{ longestMs: longestMs(...syncsAndCommits) }]);
   const faults: Fault[] = leaderChanges > 0 ? [{ id: 'election', kind: 'election' }] : [];
@@ -57,8 +78,14 @@ export const SAME_CAUSE_FACTOR = 2;
 
 /** Whether `faults` show that this one is the side's own, and not the machine's. */
 export function isToBlame({ side, kind }: SideFault, faults: readonly SideFault[]): boolean {
-  const votes = faults.filter((fault) => fault.kind === kind).map((fault) => (fault.side === side ? 1 : -1));
-  return kind === 'broken' || pShiftAbove(votes, 0) < CHANCE_OF_ONE_SIDE;
+  const alike = faults.filter((fault) => fault.kind === kind);
+  const own = alike.filter((fault) => fault.side === side).length;
+  return kind === 'broken' || isOneSided(own, alike.length - own);
+}
+
+/** Whether chance would hardly give one side so many more than the other. */
+export function isOneSided(own: number, others: number): boolean {
+  return binomialUpperTail(own + others, 0.5, own) < CHANCE_OF_ONE_SIDE;
 }
 
 /** One verdict on the candidate for each kind of fault that occurred. */

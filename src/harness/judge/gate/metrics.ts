@@ -13,6 +13,22 @@ interface Metric extends Omit<PairedMetric, 'pairs'> {
 }
 
 /**
+ * Of the stage in which both sides stay up. What slows an earlier one slows later ones too, so the first that fails is the answer.
+ * Source of the limits: assumed from what a user feels. They must be wide, because a gate has only three rounds (rounds.ts).
+ */
+export const STAGE_METRICS = {
+  replicatedWriteP50Ms: cost('Write on three members, p50', 0.3),
+  watchOpenP50Ms: cost('Opening of a watch, p50', 0.5),
+  largeWriteP50Ms: cost('Write of 300 KiB, p50', 0.5),
+  expiryWaitMs: cost('Longest wait while a lease expires', 1, { floor: 25 }),
+  stalledMsPerMin: cost('Standstill of requests per minute', 1, { floor: 75 }),
+  followerLagMs: cost('Lag of the slowest member', 1, { floor: 50 }),
+  replicatedWatchP50Ms: cost('Watch event on three members, p50', 0.3),
+  clusterP99Ms: cost('Response time on three members, p99', 1, { floor: 10 }),
+  keptBytesPerWrite: cost('Memory that stays, per write', 0.05, { unit: 'bytes' }),
+} as const satisfies Readonly<Record<string, Metric>>;
+
+/**
  * Counted things come first, because a busy machine hardly changes them. Source of the smallest effects: assumed from what
  * matters to an operator, and checked by `npm run bench -- gate-replay`: no false alarm among equal builds.
  */
@@ -51,6 +67,7 @@ export const METRICS = {
   // A slow follower delays no answer, and makes fewer syncs, so only these show it.
   walFsyncP99Ms: diskCost('WAL fsync p99', DEFAULT_THRESHOLDS.walFsyncHealthyP99),
   backendCommitP99Ms: diskCost('Backend commit p99', DEFAULT_THRESHOLDS.backendCommitP99),
+  ...STAGE_METRICS,
 } as const satisfies Readonly<Record<string, Metric>>;
 
 /** A key of METRICS, or the name of a profile, a dot and a figure: `mine.memoryBytes`, `mine.update pods.p50Ms`. */
@@ -93,7 +110,11 @@ export function metricOf(key: MetricName): Metric {
 }
 
 export function isMemory(key: MetricName): boolean {
-  return /memoryBytes$/i.test(key);
+  return /memoryBytes$/i.test(key) || key === 'keptBytesPerWrite';
+}
+
+export function isOfStage(key: MetricName): boolean {
+  return Object.hasOwn(STAGE_METRICS, key);
 }
 
 /** How one metric is gated. */

@@ -1,6 +1,8 @@
 /** What to do about the metrics of a gate. */
 import type { GateDocument, MetricResult } from '../../results/gate.ts';
 import type { Ruling } from '../ruling.ts';
+import { isOfStage } from './metrics.ts';
+import { budgetOfRoundsS, LEAST_ROUNDS } from './rounds.ts';
 
 /** A longer gate than this is no advice. */
 const LONGEST_ADVISED_S = 2 * 3_600;
@@ -9,28 +11,41 @@ type Gate = Pick<GateDocument, 'verdict' | 'durationS' | 'results'>;
 type Remedy = 'run-again' | 'look' | 'bisect' | 'generator' | 'one-sided' | 'quieter';
 
 export type NextStep =
-  Ruling<Remedy, { metrics: string[]; profile: string | undefined }> | Ruling<'longer', { minutes: number }>;
+  | Ruling<Remedy, { metrics: string[]; profile: string | undefined }>
+  | Ruling<'longer', { minutes: number; profile?: string | undefined }>;
 
 const BUDGETS_MINUTES = [5, 10, 20, 30, 60, 120];
 
-/** Each step once. One longer gate measures all metrics, so only the longest is asked for. */
+/** Each step once. One longer gate measures all pairs, and one all rounds, so only the longest of each is asked for. */
 export function nextSteps(gate: Gate): NextStep[] {
   const steps = new Map<string, NextStep & { id: Remedy }>();
+  const longer: NextStep[] = [];
   let neededS = 0;
   for (const result of gate.results) {
     const id = remedyOrSeconds(result, gate);
     if (typeof id === 'number') neededS = Math.max(neededS, id);
-    if (typeof id !== 'string') continue;
-    const profile = id === 'bisect' ? result.profile : undefined;
-    const key = `${id} ${profile}`;
-    steps.set(key, { id, profile, metrics: [...(steps.get(key)?.metrics ?? []), result.metric] });
+    else if (id === 'more-rounds') longer[0] = moreRounds(result);
+    else if (id !== undefined) {
+      const profile = id === 'bisect' ? result.profile : undefined;
+      const key = `${id} ${profile}`;
+      steps.set(key, { id, profile, metrics: [...(steps.get(key)?.metrics ?? []), result.metric] });
+    }
   }
   const minutes = BUDGETS_MINUTES.find((each) => each * 60 >= neededS) ?? BUDGETS_MINUTES.at(-1)!;
-  return neededS > 0 ? [...steps.values(), { id: 'longer', minutes }] : [...steps.values()];
+  if (neededS > 0) longer.push({ id: 'longer', minutes });
+  return [...steps.values(), ...longer];
+}
+
+function moreRounds({ pairs: rounds, profile }: MetricResult): NextStep {
+  const neededS = budgetOfRoundsS(rounds < LEAST_ROUNDS ? LEAST_ROUNDS : 2 * rounds);
+  return { id: 'longer', minutes: Math.ceil(Math.min(neededS, LONGEST_ADVISED_S) / 60), profile };
 }
 
 /** A number is the seconds that a gate needs to decide it. Undefined if there is nothing to do. */
-function remedyOrSeconds(result: MetricResult, { verdict: whole, durationS }: Gate): Remedy | number | undefined {
+function remedyOrSeconds(
+  result: MetricResult,
+  { verdict: whole, durationS }: Gate,
+): Remedy | 'more-rounds' | number | undefined {
   const { metric, verdict, action, couldHaveSeen, smallestEffect, obstacle } = result;
   if (verdict === 'pass') return undefined;
   if (metric === 'candidate') return whole === 'fail' ? undefined : 'run-again';
@@ -38,7 +53,8 @@ function remedyOrSeconds(result: MetricResult, { verdict: whole, durationS }: Ga
   // After a failure, more time for the other metrics would change nothing.
   if (action === 'warn' || whole === 'fail') return undefined;
   if (obstacle !== undefined) return obstacle;
-  if (couldHaveSeen === undefined) return 4 * durationS;
+  if (isOfStage(metric)) return 'more-rounds';
+  if (couldHaveSeen === undefined || result.worseIn !== undefined) return 4 * durationS;
   // The interval shrinks with the square root of the time. With twice the smallest effect in sight, equal builds pass.
   const excess = Math.log1p(couldHaveSeen) - Math.log1p(smallestEffect!);
   const neededS = durationS * (excess / Math.log1p(smallestEffect!)) ** 2;

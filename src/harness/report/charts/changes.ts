@@ -1,12 +1,14 @@
 import type { Verdict } from '../../results/run/index.ts';
-import { LABEL, OWN_COLOUR, scaled, verticalLines } from './axes.ts';
-import { type Chart, COLOUR, type ColourName } from './draw.ts';
+import { LABEL, OWN_COLOUR, scaled } from './axes.ts';
+import { type Chart, COLOUR, type ColourName, type LegendEntry } from './draw.ts';
 
 export interface Change {
   readonly label: string;
   readonly verdict: Verdict;
   readonly ratio: number;
   readonly interval: readonly [low: number, high: number];
+  /** The ratio from which on it is worse. */
+  readonly limit: number;
 }
 
 const STYLES: Readonly<Record<Verdict, { label: string; colour: ColourName }>> = {
@@ -15,23 +17,29 @@ const STYLES: Readonly<Record<Verdict, { label: string; colour: ColourName }>> =
   inconclusive: { label: '? inconclusive', colour: 'text' },
 };
 
+const LIMIT = '◆';
+
 const TICKS = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 1, 1.05, 1.1, 1.25, 1.5, 2, 3, 5, 11, 31, 101];
 
 /** The change of each metric of a gate, with its interval. */
 export function changesChart(changes: readonly Change[], table: Chart['table']): Chart | undefined {
   if (changes.length === 0) return undefined;
-  const values = changes.map(({ label, verdict, ratio, interval: [low, high] }, row) => {
+  const values = changes.map(({ label, verdict, ratio, interval: [low, high], limit }, row) => {
     const colour = COLOUR[STYLES[verdict].colour];
-    return { label, ratio, low, high, row, colour };
+    return { label, ratio, low, high, limit, same: 1, row, colour };
   });
-  const bounds = changes.flatMap(({ interval }) => interval);
+  const bounds = changes.flatMap(({ interval, limit }) => [...interval, limit]);
   const domain = [Math.min(0.95, ...bounds), Math.max(1.05, ...bounds)] as const;
   const y = scaled('row', [changes.length - 0.6, -0.6], null, { nice: false });
   const color = OWN_COLOUR;
   return {
     title: 'Change from the baseline',
-    caption: 'The dot is the change, and the bar its 95% interval. The axis is logarithmic.',
-    legend: Object.values(STYLES).map((style) => ({ ...style, mark: 'line' })),
+    caption:
+      'The dot is the change, and the bar its 95% interval, or the range of the rounds. A short line marks no change. The axis is logarithmic.',
+    legend: [
+      ...Object.values(STYLES).map((style): LegendEntry => ({ ...style, mark: 'line' })),
+      { label: 'limit', letter: LIMIT, mark: 'letter', colour: 'fail' },
+    ],
     description: changes.map(({ label }) => label).join('; '),
     height: 38 * changes.length,
     table,
@@ -40,10 +48,18 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
       const x = (field: string): object => scaled(field, domain, axis, { type: 'log', nice: false });
       const layer = [
         { mark: { type: 'rule', x: -48, x2: 'width', color: COLOUR.grid }, encoding: { y } },
+        // In each row, because one long line would run through the labels.
+        {
+          mark: { type: 'tick', size: 10, thickness: 1, color: COLOUR.text, orient: 'vertical' },
+          encoding: { x: x('same'), y },
+        },
+        {
+          mark: { type: 'point', shape: 'diamond', filled: true, size: 70, opacity: 1, color: COLOUR.fail },
+          encoding: { x: x('limit'), y },
+        },
         { mark: { type: 'rule', strokeWidth: 3 }, encoding: { x: x('low'), x2: { field: 'high' }, y, color } },
         { mark: { type: 'circle', size: 80, opacity: 1 }, encoding: { x: x('ratio'), y, color } },
         { mark: { ...LABEL, x: -48, dy: -13, align: 'left' }, encoding: { y, text: { field: 'label' } } },
-        verticalLines('ratio', [1]),
       ];
       return { data: { values }, layer };
     },

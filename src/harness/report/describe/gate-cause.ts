@@ -35,10 +35,10 @@ export function acceptedFile(gate: Pick<GateDocument, 'results' | 'startedAt' | 
   const until = new Date(Date.parse(gate.startedAt) + ACCEPTED_DAYS * 86_400_000);
   if (Number.isNaN(until.getTime())) return undefined;
   const reason = JSON.stringify(`Comes with ${gate.candidate.target}`);
-  const entries = failedMetrics(gate.results).map(({ metric, ratio, interval = [ratio!, ratio!] }) => {
+  const entries = failedMetrics(gate.results).map(({ metric, ratio = 1, interval = [ratio, ratio], worstRatio }) => {
     const { better, smallestEffect } = metricOf(metric);
     // The next gate passes only if it is clearly within the limit, so the usual limit comes on top.
-    const worst = (better === 'lower' ? interval[1] : 1 / interval[0]) * (1 + smallestEffect);
+    const worst = (worstRatio ?? (better === 'lower' ? interval[1] : 1 / interval[0])) * (1 + smallestEffect);
     const key = metric.includes('.') ? JSON.stringify(metric) : metric;
     const upTo = `${5 * Math.ceil(20 * (worst - 1))}%`;
     return `  - { metric: ${key}, upTo: ${upTo}, until: ${until.toISOString().slice(0, 10)}, reason: ${reason} }`;

@@ -1,12 +1,16 @@
 /** A gate, and the self-test that counts its false alarms. */
-import { excessOf } from '../../judge/gate/decide.ts';
-import { metricOf } from '../../judge/gate/metrics.ts';
+import { byBlame, excessOf, failedMetrics } from '../../judge/gate/decide.ts';
+import { isOfStage, metricOf } from '../../judge/gate/metrics.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
-import { COVERAGE_NOTE, type GateDocument, type MetricResult } from '../../results/gate.ts';
-import { countOf, formatMs, formatSeconds, formatShare, holdsForText } from '../../results/run/index.ts';
+import { LEAST_ROUNDS } from '../../judge/gate/rounds.ts';
+import { limitOf } from '../../judge/gate/worse.ts';
+import { COVERAGE_NOTE, type GateDocument, type MetricResult, type Round } from '../../results/gate.ts';
+import { countOf, formatMs, formatNumber, formatSeconds, formatShare, holdsForText } from '../../results/run/index.ts';
+import { logRatios } from '../../results/stats/index.ts';
 import { answer, chart, detail, folded, inShort, line, itemOf, list, MARKS, section, table } from '../blocks.ts';
 import type { AnswerBlock, Blocks, Cell, CheckRow, Item, Mark } from '../blocks.ts';
 import { type Change, changesChart } from '../charts/changes.ts';
+import { memoryChart, waitsChart } from '../charts/rounds.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
 import { changeText, nextStepText, shownMetric } from '../wording/gate.ts';
 import { acceptSection, whereSection } from './gate-cause.ts';
@@ -20,12 +24,19 @@ const PAIRED =
   'A change is the typical one within a pair. The values are the medians of each side, which can come from different pairs.';
 
 /** The worst first. */
-const ORDER: readonly Mark[] = ['fail', 'inconclusive', 'warning', 'pass'];
+const ORDER: readonly Mark[] = ['fail', 'inconclusive', 'warning', 'pass', 'info'];
 
 export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions = {}): Blocks {
   const { partial, startedAt, environment } = gate;
   const pairs = 'pairCount' in gate ? gate.pairCount : gate.pairs.length;
-  const about = `${sideText(gate.candidate)} against ${sideText(gate.baseline)}: ${countOf(pairs, 'pair')} in ${formatSeconds(Math.round(gate.durationS))}`;
+  const { rounds = [] } = gate;
+  // A line of a history has only the results.
+  const roundCount = gate.results.find(({ metric }) => isOfStage(metric))?.pairs ?? 0;
+  const measured = joined(
+    [roundCount > 0 && countOf(roundCount, 'round'), (pairs > 0 || roundCount === 0) && countOf(pairs, 'pair')],
+    ' and ',
+  );
+  const about = `${sideText(gate.candidate)} against ${sideText(gate.baseline)}: ${measured} in ${formatSeconds(Math.round(gate.durationS))}`;
   const summed = answer({ subject: 'Gate', ...gateSummary(gate), namesVerdict: true, partial, about, startedAt });
   const head = [summed, whereSection(gate), acceptSection(gate)];
   if (summary) return head;
@@ -40,10 +51,19 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   return [
     head,
     section(
+      'Both sides over time',
+      rounds.length > 0 && [chart('waits', () => waitsChart(rounds)), chart('memory', () => memoryChart(rounds))],
+    ),
+    section(
       'What was measured',
       inShort(all),
       folded(`All ${countOf(rows.length, 'metric')}`, all),
-      chart('changes', () => changesChart(results.flatMap(changeOf), data)),
+      chart('changes', () =>
+        changesChart(
+          results.flatMap((one) => changeOf(one, rounds)),
+          data,
+        ),
+      ),
       snapshotTable({ Baseline: gate.baseline.snapshot, Candidate: gate.candidate.snapshot }),
       list([disk, ...gate.notes.filter(isCoverage), labels && `Labels: ${labels}`].filter(Boolean)),
     ),
@@ -69,7 +89,9 @@ export function describeSelfTest(test: ResultOf<'gate-self-test'>): Blocks {
 
 function tableRow(result: MetricResult): Cell[] {
   const { ratio, couldHaveSeen } = result;
-  const seen = ifKnown(couldHaveSeen, (share) => (share > 1 ? 'over 100%' : formatShare(share))) ?? 'too noisy';
+  const seen =
+    ifKnown(couldHaveSeen, (share) => (share > 1 ? 'over 100%' : formatShare(share))) ??
+    (isOfStage(result.metric) ? '–' : 'too noisy');
   return [
     { mark: markOf(result), text: nameOf(result) },
     ifKnown(ratio, changeText) ?? '–',
@@ -81,10 +103,16 @@ function tableRow(result: MetricResult): Cell[] {
 }
 
 /** With too few pairs there is no interval to draw. */
-function changeOf(result: MetricResult): Change[] {
-  const { verdict, ratio, interval, couldHaveSeen } = result;
-  if (!ratio || couldHaveSeen === undefined || !interval?.every((bound) => bound > 0 && bound < Infinity)) return [];
-  return [{ label: `${MARKS[verdict].sign} ${nameOf(result)}: ${changeText(ratio)}`, verdict, ratio, interval }];
+function changeOf(result: MetricResult, rounds: readonly Round[]): Change[] {
+  const { metric, verdict, ratio, baseline, couldHaveSeen, smallestEffect } = result;
+  const ratios = logRatios(rounds.map((one) => ({ baseline: one.baseline[metric], candidate: one.candidate[metric] })));
+  const range = [Math.exp(Math.min(...ratios)), Math.exp(Math.max(...ratios))] as const;
+  const interval = ratios.length > 0 ? range : couldHaveSeen === undefined ? undefined : result.interval;
+  if (!ratio || !baseline || !interval?.every((bound) => bound > 0 && bound < Infinity)) return [];
+  const known = metricOf(metric);
+  const worse = limitOf(baseline, { ...known, smallestEffect: smallestEffect ?? known.smallestEffect }) / baseline;
+  const label = `${MARKS[verdict].sign} ${nameOf(result)}: ${changeText(ratio)}`;
+  return [{ label, verdict, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
 }
 
 /** A gate at a glance: the answer, the metrics that are worse or undecided, and the next step. */
@@ -92,7 +120,7 @@ function gateSummary(gate: ResultOf<'gate'>): Pick<AnswerBlock, 'verdict' | 'tex
   const deciding = gate.results.filter(({ action, verdict }) => action === 'fail' && verdict === gate.verdict);
   const problem = gate.verdict === 'pass' ? undefined : deciding.find(isProblem);
   const text = problem?.text ?? headline(gate, deciding);
-  const measured = worstMetricsFirst(gate.results).filter(hasFigures);
+  const measured = worstMetricsFirst(gate.results).filter((one) => hasFigures(one) && !isIdle(one));
   const open = measured.filter(({ verdict }) => verdict !== 'pass').length;
   const least = gate.verdict === 'fail' ? 0 : ROWS.minimum;
   const shown = measured.slice(0, Math.min(ROWS.maximum, Math.max(least, open)));
@@ -104,7 +132,7 @@ function gateSummary(gate: ResultOf<'gate'>): Pick<AnswerBlock, 'verdict' | 'tex
   const remarks = [
     gate.disk.verdict !== 'pass' && gate.disk.text,
     holdsForText(gate.cluster),
-    shown.some(mediansDiffer) && PAIRED,
+    shown.some((one) => !isOfStage(one.metric) && mediansDiffer(one)) && PAIRED,
     // The list of what was covered is long, and stands in the details.
     ...gate.notes.filter((note) => !isCoverage(note)),
   ];
@@ -136,17 +164,33 @@ function headline({ verdict, results }: ResultOf<'gate'>, deciding: readonly Met
     return `The candidate is not worse than the baseline${hasWarning ? ', except in what only warns' : ''}.`;
   }
   if (deciding.length === 0) return 'No metric that can fail the gate was measured.';
-  return `The candidate ${verdict === 'fail' ? 'is worse' : 'may be worse'} than the baseline.`;
+  if (verdict === 'fail')
+    return `The candidate is worse than the baseline in “${nameOf(failedMetrics(deciding)[0]!)}”.`;
+  const lacking = new Set(deciding.map(tooFew));
+  if (!lacking.has(undefined)) return `Too few ${[...lacking].join(' and ')} to tell whether the candidate is worse.`;
+  const open = deciding.filter((one) => tooFew(one) === undefined).sort(byBlame)[0];
+  return `The candidate may be worse than the baseline in “${nameOf(open!)}”.`;
 }
 
-/** A metric that only warns decides nothing, whether it is worse or undecided. */
-function markOf({ verdict, action }: MetricResult): Mark {
-  return verdict !== 'pass' && action === 'warn' ? 'warning' : verdict;
+function tooFew({ metric, pairs, couldHaveSeen }: MetricResult): 'pairs' | 'rounds' | undefined {
+  if (isOfStage(metric)) return pairs < LEAST_ROUNDS ? 'rounds' : undefined;
+  return couldHaveSeen === undefined ? 'pairs' : undefined;
+}
+
+/** It only warns, is undecided, and was measured within its limit: there is nothing to warn of. */
+function isIdle(result: MetricResult): boolean {
+  return result.action === 'warn' && result.verdict === 'inconclusive' && excessOf(result) <= 1;
+}
+
+/** A metric that only warns decides nothing. */
+function markOf(result: MetricResult): Mark {
+  if (result.verdict === 'pass' || result.action === 'fail') return result.verdict;
+  return isIdle(result) ? 'info' : 'warning';
 }
 
 /** By their mark, and then by how much of its limit the change is. */
 function worstMetricsFirst(results: readonly MetricResult[]): MetricResult[] {
-  return results.toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)) || excessOf(b) - excessOf(a));
+  return results.toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)) || byBlame(a, b));
 }
 
 function nameOf({ metric, verdict, member }: MetricResult): string {
@@ -166,15 +210,28 @@ function mediansDiffer({ baseline = 0, candidate = 0, ratio }: MetricResult): bo
 /** It has the direction, and the reason why a large change can pass. `space` can keep its first words on one line. */
 export function limitText({ metric, smallestEffect, acceptedUntil }: MetricResult, space = ' '): string | undefined {
   if (smallestEffect === undefined) return undefined;
-  const { better, limitMs } = metricOf(metric);
+  const known = metricOf(metric);
+  const { better } = known;
   const limit =
     better === 'lower' ? ['above', `+${formatShare(smallestEffect)}`] : ['below', changeText(1 / (1 + smallestEffect))];
-  const floor = ifKnown(limitMs, (ms) => `and ${formatMs(ms)}`);
+  const floor = ifKnown(
+    limitOf(0, { ...known, smallestEffect }) || undefined,
+    (least) => `and ${shownMetric(metric).format(least)}`,
+  );
   return joined([['worse', ...limit].join(space), floor, acceptedUntil && `(accepted until ${acceptedUntil})`], ' ');
 }
 
-/** With too few pairs it is not reliable. */
-function intervalText({ interval, couldHaveSeen }: MetricResult): string | undefined {
+/** With too few pairs it is not reliable. Where a count decides, that stands in its place. */
+function intervalText({
+  metric,
+  pairs,
+  interval,
+  couldHaveSeen,
+  worseIn,
+  worstRatio,
+}: MetricResult): string | undefined {
+  if (worseIn && isOfStage(metric)) return `worse in ${worseIn} of ${countOf(pairs, 'round')}`;
+  if (worseIn) return `up to ${formatNumber(worstRatio ?? NaN)} × worse in ${worseIn} of ${countOf(pairs, 'pair')}`;
   if (couldHaveSeen === undefined || interval === undefined) return undefined;
   const [low, high] = interval.map((ratio) =>
     changeText(Math.abs(ratio - 1) < 0.1 ? ratio : Math.round(100 * ratio) / 100),

@@ -30,12 +30,16 @@ export function changeText(ratio: number): string {
   return `${percent === '0' ? '' : ratio < 1 ? '-' : '+'}${percent}%`;
 }
 
-type Ratio = Pick<MetricResult, 'verdict' | 'ratio' | 'interval'>;
+type Ratio = Pick<MetricResult, 'verdict' | 'ratio' | 'interval' | 'worseIn' | 'worstRatio'>;
 
 /** `undecided`: the words for `inconclusive`. */
 export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, undecided: string): string {
   const { name, smallestEffect, limitMs } = metric;
   const worse = `${limitMs === undefined ? '' : `both over ${formatMs(limitMs)} and `}worse by more than ${formatShare(smallestEffect)}`;
+  if (found.worseIn !== undefined) {
+    const end = found.verdict === 'fail' ? '' : ', which is too few to decide';
+    return `${name}: up to ${formatNumber(found.worstRatio!)} × worse than the baseline in ${countOf(found.worseIn, 'pair')}${end}.`;
+  }
   const meaning = { fail: worse, pass: `not ${worse}`, inconclusive: undecided }[found.verdict];
   return `${name}: ${formatNumber(found.ratio!)} × the baseline (${found.interval!.map(formatNumber).join(' to ')}), ${meaning}.`;
 }
@@ -48,6 +52,10 @@ const METRIC: Wording<MetricRuling, string, string> = {
     return `${name}: ${before} for the baseline, ${after} for the candidate.`;
   },
   generator: ({ metric }) => `${metricOf(metric).name}: the load generator was the bottleneck.`,
+  rounds({ metric, baseline, candidate, worseIn, pairs }) {
+    const { name, format } = shownMetric(metric);
+    return `${name}: ${format(baseline!)} for the baseline, ${format(candidate!)} for the candidate, which was over its limit in ${worseIn} of ${countOf(pairs, 'round')}.`;
+  },
   ratio(result, disk) {
     const smallestEffect = result.smallestEffect!;
     const undecided = {
@@ -89,6 +97,8 @@ const FAULT: Wording<Fault, string> = {
   'failed-requests': ({ failed, scheduled, errorCodes }) =>
     `failed ${failed} of ${scheduled} requests: ${errorCodes.join(', ') || 'not sent'}`,
   stall: ({ member, measured }) => `stalled: a WAL fsync or commit of ${member} took over ${formatMs(measured)}`,
+  unsafe: ({ writes, syncs }) =>
+    `is unsafe: it acknowledged ${countOf(writes, 'write')} with ${countOf(syncs, 'sync')} of its log, so a power failure can lose writes`,
   election: () => 'lost its leader under load',
 };
 
@@ -112,7 +122,8 @@ const STEP: Wording<NextStep, string> = {
   generator: () => 'Use more --generators on a machine with more CPUs, or set action: warn in --rules',
   'one-sided': () => 'Set up both sides alike, or set action: off in --rules',
   quieter: () => 'Use a quieter machine, or raise smallestEffect in the rules',
-  longer: ({ minutes }) => `Measure longer: --time-budget ${minutes}m`,
+  longer: ({ minutes, profile }) =>
+    `Measure longer: ${profile === undefined ? '' : `--profile ${profile} `}--time-budget ${minutes}m`,
 };
 
 const MOST_KEYS = 4;

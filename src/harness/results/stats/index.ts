@@ -4,7 +4,7 @@
  * All functions are pure; those that resample take a seeded `Random`. No interval covers events that did not occur during the measurement.
  */
 export { ascending, interpolatedQuantile, median, nearestRank } from './quantile.ts';
-export { firstTrue, quantileRanks, shareConfidence } from './quantile-interval.ts';
+export { binomialUpperTail, firstTrue, quantileRanks, shareConfidence } from './quantile-interval.ts';
 export { holmAdjusted, logRatios, pShiftAbove, pShiftBelow, ratioOf } from './signed-rank.ts';
 export type { PairedFigure } from './signed-rank.ts';
 export { changePoints, steadyState, type ChangePoint } from './change-points.ts';

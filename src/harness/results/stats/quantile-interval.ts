@@ -41,7 +41,7 @@ export function shareConfidence(
 }
 
 /** P(X ≥ k) for X ~ binomial(n, p). */
-function binomialUpperTail(n: number, p: number, k: number): number {
+export function binomialUpperTail(n: number, p: number, k: number): number {
   if (k <= 0) return 1;
   if (k > n) return 0;
   return betainc(p, k, n - k + 1);

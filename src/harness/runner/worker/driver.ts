@@ -18,6 +18,7 @@ import type {
   Script,
 } from '../../workload/index.ts';
 import type { LoadCaller, LoadClient, LoadError } from '../client/index.ts';
+import { openAndCloseWatch } from '../client/watch-call.ts';
 import { GRAIN_MS, type Pacer } from './pacer.ts';
 import type { Recorder } from './recorder.ts';
 
@@ -212,7 +213,8 @@ export class Driver {
     recorder.sent(readyMs, sentMs);
     if (call.method === 'leaseRevoke') ledger.revoking(call.request.id ?? 0n);
     active.sent(call, intendedMs, sentMs, revisions.highest);
-    client.call(call, active.connection, sentMs, active);
+    if (call.method === 'watch') openAndCloseWatch(this.options, call.request, active.connection, active);
+    else client.call(call, active.connection, sentMs, active);
   }
 
   /**

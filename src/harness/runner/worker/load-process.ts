@@ -205,7 +205,7 @@ async function preload(client: LoadClient, context: ModelContext, isMine: (objec
   const worker = async (connection: number): Promise<void> => {
     for (let subject = subjects[next++]; subject !== undefined; subject = subjects[next++]) {
       const step = createObject(subject, 0).next(undefined, 0);
-      if (step.kind !== 'send') continue;
+      if (step.kind !== 'send' || step.call.method === 'watch') continue;
       const { call } = step;
       await new Promise<void>((resolve, reject) => {
         const answered: LoadCaller['answered'] = (error, reply) => {

@@ -1,0 +1,198 @@
+/** The two sides of a gate while they run: starts them, sends them slices, and says which of them has failed. */
+import { dirname } from 'node:path';
+import type { Clock } from '../../common/base/clock.ts';
+import { errorMessage } from '../../common/base/errors.ts';
+import { fullVolume, startTarget, type Target, type TargetSpec } from '../cluster/index.ts';
+import { latencyOfBuckets } from '../results/run/buckets.ts';
+import type { Snapshot } from '../results/run/index.ts';
+import { SIDES, type Side } from '../results/gate.ts';
+import { faultOfAnswers, faultOfSyncs, faultsOfMember, type Fault, type SideFault } from '../judge/gate/faults.ts';
+import { faultText } from '../report/wording/gate.ts';
+import {
+  SliceTarget,
+  startRestored,
+  TargetFailure,
+  timeUpkeep,
+  type Observer,
+  type Slice,
+  type SliceLoads,
+  type Upkeep,
+} from '../runner/index.ts';
+import type { Profile } from '../workload/index.ts';
+import { syncsOf } from './figures.ts';
+import type { GatePlan } from './scenarios.ts';
+
+export interface SideOptions extends Readonly<Record<Side, TargetSpec>> {
+  readonly plan: GatePlan;
+  /** For each side. */
+  readonly generators?: number;
+  readonly allowKubernetes: boolean;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** Ends a pair or a round. */
+export class SideFailure extends Error {
+  readonly fault: SideFault;
+
+  constructor(side: Side, fault: Fault) {
+    super(`the ${side} ${faultText(fault)}`);
+    this.fault = { ...fault, side };
+  }
+}
+
+/** Throws any other error. */
+export function sideFailuresOf(error: unknown): SideFailure[] {
+  if (error instanceof SideFailure) return [error];
+  if (error instanceof AggregateError) return error.errors.flatMap(sideFailuresOf);
+  throw error;
+}
+
+/** What a gate has learned about its sides, besides their figures. */
+export class SideLog {
+  readonly versions: Partial<Record<Side, string>> = {};
+  readonly snapshots: Partial<Record<Side, Snapshot>> = {};
+  /** What must be done by hand, such as deleting keys. */
+  readonly warnings: string[] = [];
+  readonly faults: SideFault[] = [];
+  /** Members that report nothing about their disk. */
+  readonly unseen = new Set<string>();
+}
+
+/** Is called before a load, and gives what watches the side from the start of that load on. */
+export type ObserverOf = (target: SliceTarget, side: Side) => Promise<(startMs: number) => Observer>;
+
+export class BothSides {
+  private readonly options: SideOptions;
+  private readonly log: SideLog;
+  private readonly running = new Map<Side, SliceTarget>();
+  private readonly upkeep: Partial<Record<Side, Upkeep>> = {};
+
+  constructor(options: SideOptions, log: SideLog) {
+    this.options = options;
+    this.log = log;
+  }
+
+  of(side: Side): SliceTarget {
+    return this.running.get(side)!;
+  }
+
+  /** At the same time. If both sides fail, both failures are thrown. */
+  async each<T>(action: (side: Side) => Promise<T>): Promise<Record<Side, T>> {
+    const { signal } = this.options;
+    signal.throwIfAborted();
+    const [baseline, candidate] = await Promise.allSettled(SIDES.map(action));
+    const failures = [baseline!, candidate!].flatMap((one) =>
+      one.status === 'rejected' ? [one.reason as unknown] : [],
+    );
+    if (failures.length > 0) throw new AggregateError(failures);
+    signal.throwIfAborted();
+    const values = [baseline!, candidate!].map((one) => (one as PromiseFulfilledResult<T>).value);
+    return { baseline: values[0]!, candidate: values[1]! };
+  }
+
+  /** Starts the sides that are not open, or connects to them. */
+  async open(): Promise<void> {
+    // One after the other, so that neither is timed beside the other.
+    for (const side of SIDES) await this.timeBackup(side);
+    await this.each((side) => this.openSide(side));
+  }
+
+  async close(sides: readonly Side[] = SIDES): Promise<void> {
+    for (const side of sides) {
+      const left = await this.running.get(side)?.close();
+      this.running.delete(side);
+      if (left !== undefined) this.log.warnings.push(left);
+    }
+  }
+
+  /** Resolves with the function that sends the slice. */
+  async prepare(
+    side: Side,
+    loads: SliceLoads,
+    profile: Profile,
+    seed: number,
+  ): Promise<(startMs: number, observer?: Observer) => Promise<Slice>> {
+    const send = await this.blame(side, () => this.of(side).prepare(loads, profile, seed));
+    return (startMs, observer) => this.blame(side, () => send(startMs, observer));
+  }
+
+  /** Counts the faults of a slice, and throws SideFailure if its figures are useless. If it `isKept`, failed requests only count. */
+  check(side: Side, slice: Slice, { isKept = false } = {}): Slice {
+    this.options.signal.throwIfAborted();
+    const found = faultOfAnswers(slice);
+    const fault: Fault | undefined = isKept && found?.kind === 'unserved' ? { ...found, kind: 'errors' } : found;
+    if (fault !== undefined && fault.kind !== 'errors') throw new SideFailure(side, fault);
+    const faults = fault === undefined ? [] : [fault];
+    for (const { name, walFsync, backendCommit, values } of slice.use.members) {
+      if (walFsync === undefined) this.log.unseen.add(`${name} of the ${side}`);
+      const calls = [walFsync, backendCommit].flatMap((times) => (times ? latencyOfBuckets(times) : []));
+      faults.push(...faultsOfMember(name, calls, values.leaderChanges));
+    }
+    // All members see the same election, so each kind counts once.
+    this.log.faults.push(...new Map(faults.map((one) => [one.kind, { ...one, side }])).values());
+    return slice;
+  }
+
+  /** Throws SideFailure if the candidate has left out syncs that the baseline made. */
+  checkSyncs({ baseline, candidate }: Readonly<Record<Side, Slice>>, profile: Profile): void {
+    const fault = faultOfSyncs(syncsOf(baseline, profile), syncsOf(candidate, profile));
+    if (fault !== undefined) throw new SideFailure('candidate', fault);
+  }
+
+  async blame<T>(side: Side, action: () => Promise<T>): Promise<T> {
+    try {
+      return await action();
+    } catch (error) {
+      if (!(error instanceof TargetFailure)) throw error;
+      const full = fullVolume(this.running.get(side)?.target);
+      if (full !== undefined) throw full;
+      const hasEnded = this.running.get(side)?.target.failure() !== undefined;
+      if (hasEnded) throw new SideFailure(side, { id: 'ended', kind: 'broken', message: error.message });
+      throw new SideFailure(side, { id: 'no-service', kind: 'unserved', message: error.message });
+    }
+  }
+
+  /** Undefined if the sides have different folders: these can be on two disks, whose difference is then the question. */
+  sharedFolder(): string | undefined {
+    const { baseline, candidate } = this.options;
+    if (baseline.kind === 'endpoints' || candidate.kind === 'endpoints') return undefined;
+    const dataDir = this.running.get('baseline')?.target.members[0]?.dataDir;
+    return dataDir === undefined || baseline.dataRoot !== candidate.dataRoot ? undefined : dirname(dataDir);
+  }
+
+  /** Once for each side that begins with a backup. */
+  private async timeBackup(side: Side): Promise<void> {
+    const { [side]: spec, plan } = this.options;
+    if (plan.backup === undefined || spec.kind === 'endpoints') return;
+    try {
+      this.upkeep[side] ??= await timeUpkeep(spec, plan.backup, this.options);
+    } catch (error) {
+      throw new SideFailure(side, { id: 'bad-backup', kind: 'unserved', message: errorMessage(error) });
+    }
+  }
+
+  private start(side: Side): Promise<Target> {
+    const { [side]: spec, plan, clock, signal } = this.options;
+    const upkeep = this.upkeep[side];
+    if (!plan.backup || !upkeep || spec.kind === 'endpoints') return startTarget(spec, { clock, signal });
+    const profiles = plan.scenarios.map(({ profile }) => profile);
+    return startRestored(spec, plan.backup, { upkeep, profiles, isSampled: true, clock, signal });
+  }
+
+  private async openSide(side: Side): Promise<void> {
+    if (this.running.has(side)) return;
+    const { signal, allowKubernetes } = this.options;
+    signal.throwIfAborted();
+    let target: Target | undefined;
+    try {
+      target = await this.start(side);
+      if (target.snapshot !== undefined) this.log.snapshots[side] = target.snapshot;
+      this.log.versions[side] = target.version;
+      this.running.set(side, await SliceTarget.connect(target, `/etcdmark/gate/${side}`, allowKubernetes));
+    } catch (error) {
+      await target?.stop();
+      throw new SideFailure(side, { id: 'no-start', kind: 'unserved', message: errorMessage(error) });
+    }
+  }
+}

@@ -1,0 +1,119 @@
+/** Measures the rounds of the stage in which both sides stay up: two new clusters get the same load at the same time. */
+import type { Target, TargetSpec } from '../cluster/index.ts';
+import type { Reading } from '../cluster/metrics/readings.ts';
+import { SIDES, type Round, type Side } from '../results/gate.ts';
+import { SLICE_START_AFTER_MS, SliceLoads, type SecondRecord, type Slice } from '../runner/index.ts';
+import { measuredMs } from '../workload/index.ts';
+import { BothSides, sideFailuresOf, type ObserverOf, type SideLog, type SideOptions } from './both-sides.ts';
+import { collectedHeap, PROFILER_FLAG, type Heap } from './profiler.ts';
+import { roundOf, type Watched } from './round-figures.ts';
+import { STAGE_MEMBERS, type Stage } from './scenarios.ts';
+
+export class RoundMeter {
+  readonly stage: Stage;
+  /** The heap profiles of all members after each round. */
+  readonly heaps: Record<Side, Uint8Array[]> = { baseline: [], candidate: [] };
+  /** Only the profiler can start a garbage collection from outside. */
+  private hasProfiler: boolean;
+  private readonly options: SideOptions;
+  private readonly log: SideLog;
+
+  constructor(stage: Stage, options: SideOptions, log: SideLog) {
+    this.stage = stage;
+    this.options = options;
+    this.log = log;
+    this.hasProfiler = SIDES.every((side) => options[side].kind === 'etcd');
+  }
+
+  /** `onSecond` is called in each second of the load. */
+  async measure(seed: number, onSecond: () => void): Promise<Round> {
+    const seconds: Record<Side, SecondRecord[]> = { baseline: [], candidate: [] };
+    const seen: Partial<Record<Side, Omit<Watched, 'slice' | 'seconds'>>> = {};
+    const samplers: { abort: () => Promise<void> }[] = [];
+    const watch: ObserverOf = async (running, side) => {
+      const before = await this.heapsOf(running.target);
+      return (startMs) => {
+        const readings: Reading[] = [];
+        const sampler = running.sample(this.options.clock, (reading) => readings.push(reading));
+        samplers.push(sampler);
+        return async () => {
+          await sampler.abort();
+          const after = await this.heapsOf(running.target);
+          this.heaps[side].push(...after.map(({ file }) => file));
+          seen[side] = { startMs, readings, heapsBefore: before, heapsAfter: after };
+        };
+      };
+    };
+    const slices = await this.send(seed, watch, (side, record) => {
+      seconds[side].push(record);
+      onSecond();
+    }).finally(() => Promise.all(samplers.map((sampler) => sampler.abort())));
+    const of = (side: Side): Watched => ({ ...seen[side]!, slice: slices[side], seconds: seconds[side] });
+    return roundOf({ baseline: of('baseline'), candidate: of('candidate') }, this.stage.profile);
+  }
+
+  /** One more round, which is not judged. */
+  repeat(observerOf: ObserverOf): Promise<Record<Side, Slice>> {
+    return this.send(0, observerOf, () => undefined);
+  }
+
+  /** Generators and members are new in each round, so that no difference between two processes comes back in the next. */
+  private async send(
+    seed: number,
+    observerOf: ObserverOf,
+    onSecond: (side: Side, record: SecondRecord) => void,
+  ): Promise<Record<Side, Slice>> {
+    const { clock, signal, generators: workers } = this.options;
+    const { profile } = this.stage;
+    const sides = await this.start();
+    const loads = SIDES.map((side) => new SliceLoads(clock, { workers }, (record) => onSecond(side, record)));
+    const stop = (): void => loads.forEach((one) => one.stop());
+    signal.addEventListener('abort', stop);
+    try {
+      const start = await sides.each((side) => sides.prepare(side, loads[SIDES.indexOf(side)]!, profile, seed));
+      const observe = await sides.each((side) => observerOf(sides.of(side), side));
+      const startMs = clock.nowMs() + SLICE_START_AFTER_MS;
+      // The jobs that still run would go on for twenty seconds.
+      const end = clock.after(SLICE_START_AFTER_MS + profile.warmup + measuredMs(profile), stop);
+      const slices = await sides
+        .each(async (side) => sides.check(side, await start[side](startMs, observe[side](startMs)), { isKept: true }))
+        .finally(() => end.cancel());
+      sides.checkSyncs(slices, profile);
+      return slices;
+    } finally {
+      signal.removeEventListener('abort', stop);
+      await Promise.all(loads.map((one) => one.quit()));
+      await sides.close();
+    }
+  }
+
+  private async start(): Promise<BothSides> {
+    const { baseline, candidate, plan } = this.options;
+    const specs = { baseline: this.asCluster(baseline), candidate: this.asCluster(candidate) };
+    const sides = new BothSides({ ...this.options, ...specs, plan: { ...plan, backup: undefined } }, this.log);
+    try {
+      await sides.open();
+      return sides;
+    } catch (error) {
+      await sides.close();
+      // A program that stands in for etcd may refuse the flag.
+      const isRefused = this.hasProfiler && sideFailuresOf(error).some((one) => one.message.includes(PROFILER_FLAG));
+      if (!isRefused) throw error;
+      this.hasProfiler = false;
+      return this.start();
+    }
+  }
+
+  private asCluster(spec: TargetSpec): TargetSpec {
+    if (spec.kind === 'endpoints') return spec;
+    const flags = [...(spec.flags ?? []), ...(this.hasProfiler ? [PROFILER_FLAG] : [])];
+    return { ...spec, members: Math.max(STAGE_MEMBERS, spec.members), flags };
+  }
+
+  /** Empty without a profiler, or if a member does not answer. The memory is then not compared, and the result says so. */
+  private async heapsOf({ members, connection: { tls } }: Target): Promise<Heap[]> {
+    if (!this.hasProfiler) return [];
+    const { clock, signal } = this.options;
+    return Promise.all(members.map(({ clientUrl: url }) => collectedHeap({ url, tls, clock, signal }))).catch(() => []);
+  }
+}
