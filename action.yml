@@ -12,8 +12,8 @@ inputs:
     description: Names or files of profiles to use in the place of the default scenarios, separated by commas or lines
     default: ''
   time-budget:
-    description: Longest time to measure. The gate ends earlier if it is decided
-    default: 5m
+    description: Longest time to measure. The gate ends earlier if it is decided. Without it, 8m, and less with profiles
+    default: ''
   rules:
     description: YAML file with the metrics, their smallest effects and actions
     default: ''
@@ -56,7 +56,8 @@ runs:
       shell: bash
       run: |
         summary="$(mktemp -d)/gate.md"
-        options=(--baseline "$BASELINE" --candidate "$CANDIDATE" --time-budget "$TIME_BUDGET" --markdown "$summary")
+        options=(--baseline "$BASELINE" --candidate "$CANDIDATE" --markdown "$summary")
+        if [ -n "$TIME_BUDGET" ]; then options+=(--time-budget "$TIME_BUDGET"); fi
         if [ -n "$RULES" ]; then options+=(--rules "$RULES"); fi
         if [ -n "$ACCEPTED" ]; then options+=(--accepted "$ACCEPTED"); fi
         if [ -n "$RELEASES" ]; then options+=(--releases "$RELEASES"); fi

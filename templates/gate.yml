@@ -11,8 +11,8 @@ spec:
       description: Names or files of profiles to use in the place of the default scenarios, separated by commas or lines
       default: ''
     time-budget:
-      description: Longest time to measure. The gate ends earlier if it is decided
-      default: 5m
+      description: Longest time to measure. The gate ends earlier if it is decided. Without it, 8m, and less with profiles
+      default: ''
     rules:
       description: YAML file with the metrics, their smallest effects and actions
       default: ''
@@ -47,7 +47,8 @@ etcdmark-gate:
     - npm --prefix /tmp/etcdmark run -s setup
   script:
     - |
-      set -- --baseline "$BASELINE" --candidate "$CANDIDATE" --time-budget "$TIME_BUDGET"
+      set -- --baseline "$BASELINE" --candidate "$CANDIDATE"
+      if [ -n "$TIME_BUDGET" ]; then set -- "$@" --time-budget "$TIME_BUDGET"; fi
       if [ -n "$GATE_RULES" ]; then set -- "$@" --rules "$GATE_RULES"; fi
       if [ -n "$GATE_ACCEPTED" ]; then set -- "$@" --accepted "$GATE_ACCEPTED"; fi
       if [ -n "$GATE_RELEASES" ]; then set -- "$@" --releases "$GATE_RELEASES"; fi

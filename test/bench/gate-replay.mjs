@@ -6,12 +6,13 @@
 // has about 50 pairs of its last undecided profile.
 // test/golden/gate/equal-sides.json has more slices, but only the metrics of writes.
 // Each replayed gate draws runs of successive pairs from them, swaps the sides at random, multiplies one figure of the candidate,
-// and judges as often as a real gate. Exits with 99 if more than 1 % of gates with equal sides fail.
+// and judges as often as a real gate. It also counts how often a recorded round of equal sides exceeds a limit. Exits with 99 if more than 1 % of gates with equal sides fail.
 import { readFileSync } from 'node:fs';
 import process from 'node:process';
 import { seededRandom } from '../../dist/common/base/random.js';
 import { decide, dueLook } from '../../dist/harness/judge/gate/decide.js';
-import { defaultRules } from '../../dist/harness/judge/gate/metrics.js';
+import { defaultRules, STAGE_METRICS } from '../../dist/harness/judge/gate/metrics.js';
+import { CHANCE_PER_ROUND, decideRounds } from '../../dist/harness/judge/gate/rounds.js';
 
 const [gates = '1000', pairsPerGate = '50', ...given] = process.argv.slice(2);
 const files = given.length > 0 ? given : [new URL('../golden/gate/all-metrics.json', import.meta.url)];
@@ -77,4 +78,12 @@ for (const scenario of SCENARIOS) {
     `${scenario.name.padEnd(14)} fail ${percent(fail)}  pass ${percent(pass)}  cannot tell ${percent(inconclusive)}`,
   );
   if (scenario.metric === undefined && fail / Number(gates) > MOST_FALSE_ALARMS) process.exitCode = 99;
+}
+
+const rounds = JSON.parse(readFileSync(new URL('../golden/gate/rounds.json', import.meta.url), 'utf8')).equal.flat();
+const bothWays = rounds.flatMap((one) => [one, { baseline: one.candidate, candidate: one.baseline }]);
+console.log(`${rounds.length} recorded rounds of equal sides, each in both directions`);
+for (const { metric, worseIn, pairs } of decideRounds(bothWays, defaultRules(Object.keys(STAGE_METRICS)))) {
+  console.log(`${metric.padEnd(22)} over its limit in ${worseIn} of ${pairs}`);
+  if (worseIn > CHANCE_PER_ROUND * pairs) process.exitCode = 99;
 }

@@ -3,7 +3,7 @@
 //   npm run peers -- 3.5.15 3.5.16 3.5.19 3.5.35 3.6.5 3.6.16 3.7.3
 //   npm run bench -- known-regressions [CASE...] [--gates N] [--keep FOLDER] [--narrow]
 //
-// A gate has no option but its sides, and takes up to five minutes. With --narrow it runs only the profile of the difference.
+// A gate has no option but its sides, and takes up to eight minutes. With --narrow it runs only the profile of the difference.
 // An improvement is gated backwards, from the release that has it. --keep stores each result with its slices.
 // Exits with 99 if a gate misses a difference, or finds one that was fixed.
 import { spawnSync } from 'node:child_process';

@@ -65,11 +65,13 @@ export type ObserverOf = (target: SliceTarget, side: Side) => Promise<(startMs: 
 export class BothSides {
   private readonly options: SideOptions;
   private readonly log: SideLog;
+  private readonly order: readonly Side[];
   private readonly running = new Map<Side, SliceTarget>();
   private readonly upkeep: Partial<Record<Side, Upkeep>> = {};
 
-  constructor(options: SideOptions, log: SideLog) {
+  constructor(options: SideOptions, log: SideLog, order: readonly Side[] = SIDES) {
     this.options = options;
+    this.order = order;
     this.log = log;
   }
 
@@ -81,14 +83,12 @@ export class BothSides {
   async each<T>(action: (side: Side) => Promise<T>): Promise<Record<Side, T>> {
     const { signal } = this.options;
     signal.throwIfAborted();
-    const [baseline, candidate] = await Promise.allSettled(SIDES.map(action));
-    const failures = [baseline!, candidate!].flatMap((one) =>
-      one.status === 'rejected' ? [one.reason as unknown] : [],
-    );
+    const settled = await Promise.allSettled(this.order.map(action));
+    const failures = settled.flatMap((one) => (one.status === 'rejected' ? [one.reason as unknown] : []));
     if (failures.length > 0) throw new AggregateError(failures);
     signal.throwIfAborted();
-    const values = [baseline!, candidate!].map((one) => (one as PromiseFulfilledResult<T>).value);
-    return { baseline: values[0]!, candidate: values[1]! };
+    const of = (side: Side): T => (settled[this.order.indexOf(side)] as PromiseFulfilledResult<T>).value;
+    return { baseline: of('baseline'), candidate: of('candidate') };
   }
 
   /** Starts the sides that are not open, or connects to them. */

@@ -14,16 +14,12 @@ export function coverageNotes(
   const limited = results
     .filter(({ obstacle }) => obstacle === 'generator')
     .map(({ metric }) => scenarioOf.get(metric));
-  const hasPairs = scenarioOf.size > 0;
-  const scenarios = plan.scenarios.map((each) => ({
-    text: each.subject,
-    isJudged: !limited.includes(each) && judged.some((key) => scenarioOf.get(key) === each),
-  }));
-  const unreached =
-    scenarios.length > 0 ? [{ text: 'the other scenarios (the gate ended before)', isJudged: false }] : [];
   const subjects = [
+    ...plan.scenarios.map((each) => ({
+      text: each.subject,
+      isJudged: !limited.includes(each) && judged.some((key) => scenarioOf.get(key) === each),
+    })),
     ...stageSubjects(plan, judged),
-    ...(hasPairs ? scenarios : unreached),
     { text: 'CPU time', isJudged: judged.some((key) => key.includes('cpuMsPer')) },
     { text: 'memory', isJudged: judged.some((key) => isMemory(key)) },
   ];
@@ -31,7 +27,7 @@ export function coverageNotes(
   if (covered.length === 0) return [];
   const missing = [...plan.leftOut, ...subjects.filter(({ isJudged }) => !isJudged).map(({ text }) => text)];
   return [
-    `${COVERAGE_NOTE}${covered.join('; ')}.${hasPairs ? ` The database ${databaseText(plan)}.` : ''}`,
+    `${COVERAGE_NOTE}${covered.join('; ')}. The database ${databaseText(plan)}.`,
     ...(missing.length === 0 ? [] : [`Not covered: ${missing.join('; ')}.`]),
   ];
 }

@@ -1,4 +1,4 @@
-/** Measures a gate until it is decided or its time is up: first the rounds in which both sides stay up, then the pairs. */
+/** Measures a gate until it is decided or its time is up: first the pairs, then the rounds in which both sides stay up. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { decide, dueLook, failedMetrics, gateVerdict, LOOKS, openMetrics } from '../judge/gate/decide.ts';
@@ -93,8 +93,14 @@ class Gate {
   }
 
   async measure(): Promise<void> {
-    const canGoOn = this.roundMeter === undefined || (await this.measureRounds(this.roundMeter));
-    if (canGoOn && this.scenarios.length > 0) await this.measurePairs();
+    const { roundMeter } = this;
+    if (this.scenarios.length > 0) {
+      await this.measurePairs();
+      if (this.decision === undefined || this.decision.verdict === 'fail') return;
+    }
+    if (roundMeter === undefined) return;
+    await this.pairMeter.close();
+    await this.measureRounds(roundMeter);
   }
 
   judged(): GateMeasurement {
@@ -102,7 +108,7 @@ class Gate {
     const { plan, signal } = this.options;
     const { scenarioOf, memberOf } = this.pairMeter;
     const ofPairs = this.decision ?? decide(pairs, this.rules(), LOOKS.length - 1);
-    const decision = wordedDecision({ ...ofPairs, results: [...this.stageResults(), ...ofPairs.results] });
+    const decision = wordedDecision({ ...ofPairs, results: [...ofPairs.results, ...this.stageResults()] });
     const faults = judgeFaults(log.faults, signal.aborted).map(wordedFault);
     const results = [
       ...faults
@@ -149,25 +155,23 @@ class Gate {
     }
   }
 
-  /** False if the candidate has failed, or no round could be measured. */
-  private async measureRounds(meter: RoundMeter): Promise<boolean> {
+  private async measureRounds(meter: RoundMeter): Promise<void> {
     const { rounds: count } = meter.stage;
     for (let number = 1; number <= count; number++) {
       const tell = (): void => this.tell(`three members, round ${number} of ${count}`);
       tell();
-      const round = await this.served(() => meter.measure(number, tell));
-      if (round === undefined) return false;
+      const round = await this.served(() => meter.measure(number, tell), this.options.plan.budgetS);
+      if (round === undefined) return;
       this.rounds.push(round);
-      if (gateVerdict(this.stageResults()) === 'fail') return false;
+      if (gateVerdict(this.stageResults()) === 'fail') return;
     }
-    return true;
   }
 
   private async measurePairs(): Promise<void> {
     const { plan, rulesFor } = this.options;
-    const startS = this.elapsedS();
+    const budgetS = plan.budgetS - (this.roundMeter?.stage.budgetS ?? 0);
     const measure = (number: number): Promise<Pair | undefined> =>
-      this.served(() => this.pairMeter.measure(this.scenarios, number, rulesFor(['failoverMs']).length > 0));
+      this.served(() => this.pairMeter.measure(this.scenarios, number, rulesFor(['failoverMs']).length > 0), budgetS);
     this.tell(`${plan.backup ? 'restoring and ' : plan.databaseBytes > 0 ? 'filling and ' : ''}warming up`);
     // The first pair fills caches and lets the generators optimize their code. It is not judged.
     if ((await measure(0)) === undefined) return;
@@ -180,7 +184,7 @@ class Gate {
       if (pair === undefined) return;
       this.pairs.push(pair);
       longestS = Math.max(longestS, this.elapsedS() - beforeS);
-      const look = dueLook(next, number, (this.elapsedS() + longestS - startS) / Math.max(0, plan.budgetS - startS));
+      const look = dueLook(next, number, (this.elapsedS() + longestS) / budgetS);
       if (look === undefined) continue;
       next = look + 1;
       const decision = decide(this.pairs, this.rules(), look);
@@ -223,8 +227,8 @@ class Gate {
   }
 
   /** Repeats what a side did not serve. Undefined if the candidate is to blame, or if both have failed and the time is up. */
-  private async served<T>(measure: () => Promise<T>): Promise<T | undefined> {
-    const { signal, plan } = this.options;
+  private async served<T>(measure: () => Promise<T>, untilS: number): Promise<T | undefined> {
+    const { signal } = this.options;
     const { faults, warnings } = this.log;
     for (;;) {
       try {
@@ -239,7 +243,7 @@ class Gate {
         const haveBothFailed = SIDES.every((side) =>
           faults.some((one) => one.side === side && one.kind === 'unserved'),
         );
-        if (haveBothFailed && this.elapsedS() >= plan.budgetS) {
+        if (haveBothFailed && this.elapsedS() >= untilS) {
           warnings.push('This machine may be too busy: both sides have failed.');
           return undefined;
         }

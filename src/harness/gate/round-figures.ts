@@ -32,11 +32,16 @@ interface Second {
 
 /** Assumed: more than all the jobs delete in a second, and far fewer than one lease has. */
 const LEAST_EXPIRED_KEYS = 50;
-/** Assumed: a stall that the other side shares up to this factor is the machine's. */
+/** Assumed: up to this many times what both sides have, a wait or a stall is the machine's. */
 const SHARED_STALL_FACTOR = 2;
 
 export function roundOf(watched: Readonly<Record<Side, Watched>>, profile: Profile): Round {
-  const [baseline, candidate] = [secondsOf(watched.baseline, profile), secondsOf(watched.candidate, profile)];
+  const usualTailMs = smallest(Object.values(watched).map(({ slice }) => slice.total.serviceMs.p99 ?? Infinity));
+  const stallMs = Math.max(DEFAULT_THRESHOLDS.slowApply.value, SHARED_STALL_FACTOR * usualTailMs);
+  const [baseline, candidate] = [
+    secondsOf(watched.baseline, profile, stallMs),
+    secondsOf(watched.candidate, profile, stallMs),
+  ];
   const hasMemory = Object.values(watched).every((one) => one.heapsBefore.length > 0 && one.heapsAfter.length > 0);
   return {
     baseline: figuresOf(watched.baseline, baseline, candidate, hasMemory),
@@ -67,10 +72,10 @@ function figuresOf(
   } satisfies Record<keyof typeof STAGE_METRICS, number | undefined>);
 }
 
-function secondsOf({ slice, startMs, seconds, readings }: Watched, profile: Profile): Second[] {
+/** A request stood still if it took over `stallMs`. */
+function secondsOf({ slice, startMs, seconds, readings }: Watched, profile: Profile, stallMs: number): Second[] {
   const [first, length] = [Math.ceil(profile.warmup / 1_000), Math.floor(measuredMs(profile) / 1_000)];
   const msPerRequest = measuredMs(profile) / Math.max(1, slice.total.scheduled);
-  const slowUs = 1_000 * DEFAULT_THRESHOLDS.slowApply.value;
   return Array.from({ length }, (_, i): Second => {
     // What was answered after the load belongs to its last second.
     const records = seconds.filter(({ second }) => Math.min(second - first, length - 1) === i);
@@ -78,7 +83,7 @@ function secondsOf({ slice, startMs, seconds, readings }: Watched, profile: Prof
     for (const { service } of records) {
       for (let at = 0; at < service.length; at += 2) {
         longestUs = Math.max(longestUs, service[at]!);
-        if (service[at]! > slowUs) slow += service[at + 1]!;
+        if (service[at]! > 1_000 * stallMs) slow += service[at + 1]!;
       }
     }
     const atEnd = readings.filter(({ atMs }) => Math.round((atMs - startMs) / 1_000) === first + i + 1);
@@ -111,13 +116,28 @@ function expiriesIn(seconds: readonly Second[]): number[] {
   return expiries;
 }
 
-/** The mean distance between the first and the last member, as the time in which the first applies that many entries. */
+/**
+ * The mean of how far the last member was certainly behind the first, as the time in which the first applies that many entries. On a
+ * busy machine the members are read at different moments, which must not look like a lag.
+ */
 function lagMs(seconds: readonly Second[], readings: readonly Reading[]): number | undefined {
-  const applied = seconds.map((one) => valuesOf(one, 'proposalsApplied')).filter(({ length }) => length > 1);
   const [all, times] = [valuesOf({ readings }, 'proposalsApplied'), readings.map(({ atMs }) => atMs)];
-  if (applied.length === 0 || largest(all) === smallest(all)) return undefined;
   const msPerEntry = (largest(times) - smallest(times)) / (largest(all) - smallest(all));
-  return (msPerEntry * sum(applied, (indexes) => largest(indexes) - smallest(indexes))) / applied.length;
+  const behindMs = (last: Reading, first: Reading): number => {
+    const entries = first.values.proposalsApplied! - last.values.proposalsApplied!;
+    const askedMs = last.atMs - (last.answers?.answerMs ?? 0);
+    return entries * msPerEntry - Math.max(0, first.atMs - askedMs);
+  };
+  const lagsMs = seconds
+    .map((second) => second.readings.filter(({ values }) => values.proposalsApplied !== undefined))
+    .filter(({ length }) => length > 1)
+    .map((known) =>
+      largest(
+        known.flatMap((last) => known.map((first) => behindMs(last, first))),
+        0,
+      ),
+    );
+  return lagsMs.length > 0 && Number.isFinite(msPerEntry) ? sum(lagsMs) / lagsMs.length : undefined;
 }
 
 function seriesOf(seconds: readonly Second[]): Round['series'][Side] {

@@ -65,12 +65,14 @@ export class RoundMeter {
   ): Promise<Record<Side, Slice>> {
     const { clock, signal, generators: workers } = this.options;
     const { profile } = this.stage;
-    const sides = await this.start();
-    const loads = SIDES.map((side) => new SliceLoads(clock, { workers }, (record) => onSecond(side, record)));
+    // Whatever comes of being first must not meet the same side in every round.
+    const order = seed % 2 === 0 ? SIDES : SIDES.toReversed();
+    const sides = await this.start(order);
+    const loads = order.map((side) => new SliceLoads(clock, { workers }, (record) => onSecond(side, record)));
     const stop = (): void => loads.forEach((one) => one.stop());
     signal.addEventListener('abort', stop);
     try {
-      const start = await sides.each((side) => sides.prepare(side, loads[SIDES.indexOf(side)]!, profile, seed));
+      const start = await sides.each((side) => sides.prepare(side, loads[order.indexOf(side)]!, profile, seed));
       const observe = await sides.each((side) => observerOf(sides.of(side), side));
       const startMs = clock.nowMs() + SLICE_START_AFTER_MS;
       // The jobs that still run would go on for twenty seconds.
@@ -87,10 +89,10 @@ export class RoundMeter {
     }
   }
 
-  private async start(): Promise<BothSides> {
+  private async start(order: readonly Side[]): Promise<BothSides> {
     const { baseline, candidate, plan } = this.options;
     const specs = { baseline: this.asCluster(baseline), candidate: this.asCluster(candidate) };
-    const sides = new BothSides({ ...this.options, ...specs, plan: { ...plan, backup: undefined } }, this.log);
+    const sides = new BothSides({ ...this.options, ...specs, plan: { ...plan, backup: undefined } }, this.log, order);
     try {
       await sides.open();
       return sides;
@@ -100,7 +102,7 @@ export class RoundMeter {
       const isRefused = this.hasProfiler && sideFailuresOf(error).some((one) => one.message.includes(PROFILER_FLAG));
       if (!isRefused) throw error;
       this.hasProfiler = false;
-      return this.start();
+      return this.start(order);
     }
   }
 

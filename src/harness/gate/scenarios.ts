@@ -25,6 +25,8 @@ export interface Scenario {
 /** The load under which both sides stay up. Its profile is that of one round. */
 export interface Stage extends Pick<Scenario, 'name' | 'subject' | 'profile'> {
   readonly rounds: number;
+  /** Its part of the gate's. */
+  readonly budgetS: number;
 }
 
 export interface GatePlan {
@@ -92,9 +94,10 @@ export function planGate(wishes: Wishes, sides: readonly TargetSpec[]): GatePlan
   }
   const usualS = pairs.scenarios.length === 0 ? BUDGET_S.stage : DEFAULT_BUDGET_S;
   const { budgetS = usualS } = wishes;
-  const { count, loadS } = roundsIn((budgetS * BUDGET_S.stage) / usualS);
+  const ownS = (budgetS * BUDGET_S.stage) / usualS;
+  const { count, loadS } = roundsIn(ownS);
   const profile = { ...whole, phases: whole.phases.map((phase) => ({ ...phase, duration: 1_000 * loadS })) };
-  return { ...pairs, budgetS, stage: { name: STAGE, subject, profile, rounds: count } };
+  return { ...pairs, budgetS, stage: { name: STAGE, subject, profile, rounds: count, budgetS: ownS } };
 }
 
 function stageObstacle({ profile, budgetS = Infinity }: Wishes, sides: readonly TargetSpec[]): string | undefined {

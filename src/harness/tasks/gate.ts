@@ -195,7 +195,7 @@ function withFlags(side: TargetSpec, plan: GatePlan): TargetSpec {
   return { ...side, flags: withRoomFor(contentBytes(plan), flags, plan.backup && 'a smaller backup') };
 }
 
-/** In the pairs, each member has its data and a copy of it. The stage has ended before. */
+/** In the pairs, each member has its data and a copy of it. They are gone when the stage begins. */
 function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
   const ofStage =
     plan.stage && sum(dryRun({ profile: plan.stage.profile, seed: 1 }).sources, (one) => one.writtenBytes ?? 0);

@@ -24,6 +24,12 @@ describe('profiles', () => {
     for (const { name } of profiles) expect((await runCli(['profiles', 'check', name])).exitCode).toBe(0);
   });
 
+  it('knows the classes of a closed loop', async () => {
+    const file = join(import.meta.dirname, '../../golden/closed-loop-threshold.yaml');
+    const { stdout } = await runCli(['profiles', 'check', file, '--json']);
+    expect(JSON.parse(stdout)).toMatchObject({ valid: true, classes: ['create widgets'] });
+  });
+
   it('tells all mistakes of a profile with their lines, and the classes of a valid one', async () => {
     const file = join(folder, 'wrong.yaml');
     const { stdout: text } = await runCli(['profiles', 'show', 'event-flood']);

@@ -2,6 +2,7 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { bisectCodeOf } from '../../../src/harness/cli/bisect.ts';
@@ -51,9 +52,33 @@ it('lets git bisect skip what says nothing about the regression', async () => {
     { verdict: 'fail', results: [broken] },
   ] as const;
   expect(gates.map(bisectCodeOf)).toEqual([0, 1, 125, 125]);
-  const unbuilt = ['gate', '--baseline=bundled', '--candidate=./not/built', '--live-etcd-at-risk', '--bisect'];
-  expect((await runCli(unbuilt)).exitCode).toBe(125);
-  expect((await runCli([...unbuilt, '--typo'])).exitCode).toBe(128);
+});
+
+const UNBUILT = ['--baseline=bundled', '--candidate=./not/built'];
+const NO_BASELINE = ['--baseline=./not/there', '--candidate=bundled'];
+
+it.each([
+  [[...UNBUILT, '--bisect'], {}, 125],
+  [[...UNBUILT, '--bisect=true'], {}, 125],
+  [UNBUILT, { ETCDMARK_BISECT: 'true' }, 125],
+  [[...UNBUILT, '--no-bisect'], { ETCDMARK_BISECT: 'true' }, 1],
+  [[...UNBUILT, '--bisect=false'], {}, 1],
+  [[...UNBUILT, '--bisect', '--typo'], {}, 128],
+  [[...UNBUILT, '--typo'], { ETCDMARK_BISECT: '1' }, 128],
+  [[...NO_BASELINE, '--bisect'], {}, 128],
+])('tells git bisect about the error of %j with %j: %i', async (words, env, code) => {
+  expect((await runCli(['gate', '--live-etcd-at-risk', ...words], { env })).exitCode).toBe(code);
+});
+
+const PROFILE = fileOf([{ functions: ['main.run', 'time.Sleep'], cost: 5, samples: 5 }], 'blocked');
+
+it.each([
+  ['too large', gzipSync(Buffer.concat(new Array<Buffer>(100_000).fill(gunzipSync(PROFILE)))), 'blocked', '2 MiB'],
+  ['empty', gzipSync(''), 'blocked', 'has no "blocked"'],
+  ['of another kind', PROFILE, 'cpu', 'has no "cpu"'],
+  ['cut off', gzipSync(gunzipSync(PROFILE).subarray(0, 20)), 'blocked', '/debug/pprof'],
+])('refuses a profile that is %s', (_, file, measured, reason) => {
+  expect(() => stacksOf(file, measured)).toThrow(reason);
 });
 
 it('stores its profiles, and keeps its result if it cannot', async () => {
@@ -65,6 +90,10 @@ it('stores its profiles, and keeps its result if it cannot', async () => {
   const explained = { explanation: { metric: 'writeP50Ms' }, files: { baseline: file, candidate: file } };
   const { explanation } = await storeProfiles(explained, join(folder, 'new'), STARTED_AT);
   expect(Object.values(explanation.files!).map((path) => existsSync(path))).toEqual([true, true]);
+  expect(await storeProfiles(explained, undefined, STARTED_AT)).toEqual({
+    explanation: explained.explanation,
+    notes: [],
+  });
   writeFileSync(join(folder, 'file'), '');
   expect(await storeProfiles(explained, join(folder, 'file'), STARTED_AT)).toEqual({
     explanation: explained.explanation,

@@ -130,7 +130,8 @@ describe('the GitHub action', () => {
     expect(result.status).toBe(expected);
     expect(result.output).toBe(output);
     expect(result.stdout.startsWith(annotation)).toBe(true);
-    expect(result.summary).toContain('--baseline etcd --candidate etcd --snapshot-count=1000 --time-budget 5m');
+    expect(result.summary).toContain('--baseline etcd --candidate etcd --snapshot-count=1000 --markdown');
+    expect(result.summary).not.toContain('--time-budget');
     expect(result.summary).toContain('--rules gate.yaml');
     expect(result.summary).toContain(`${PROFILE_FLAGS}\n`);
   });
@@ -150,6 +151,7 @@ describe('the GitHub action', () => {
     expect(result.stdout).toContain('::warning');
     expect(result.status).toBe(0);
     expect(result.summary).toContain('| ? Syncs of the log per write |');
+    expect(result.summary).toContain('Too few pairs');
   });
 });
 

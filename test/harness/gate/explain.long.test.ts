@@ -4,7 +4,8 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { startTarget } from '../../../src/harness/cluster/index.ts';
-import { explain } from '../../../src/harness/gate/explain.ts';
+import { SideLog } from '../../../src/harness/gate/both-sides.ts';
+import { explainPairs } from '../../../src/harness/gate/explain.ts';
 import { PairMeter } from '../../../src/harness/gate/pairs.ts';
 import { stacksOf } from '../../../src/harness/gate/pprof.ts';
 import { planGate } from '../../../src/harness/gate/scenarios.ts';
@@ -15,7 +16,7 @@ const WISHES = { loads: [], databaseBytes: undefined, allowFill: false, allowCom
 
 function explained(metric: string, profile: string, sides: readonly string[], more: object = {}) {
   const [baseline, candidate] = sides.map((side) => parseSide(side, '--baseline', {}));
-  const plan = { ...planGate({ ...WISHES, profile: [profile] }, baseline!.kind === 'endpoints'), ...more };
+  const plan = { ...planGate({ ...WISHES, profile: [profile] }, [baseline!]), ...more };
   const options = {
     baseline: baseline!,
     candidate: candidate!,
@@ -26,8 +27,8 @@ function explained(metric: string, profile: string, sides: readonly string[], mo
     random: seededRandom(1),
     signal: new AbortController().signal,
   };
-  const meter = new PairMeter(options);
-  return explain(metric, plan.scenarios[0]!, meter, options).finally(() => meter.close());
+  const meter = new PairMeter(options, new SideLog());
+  return explainPairs(metric, plan.scenarios[0]!, meter, options).finally(() => meter.close());
 }
 
 describeWithPeers(['etcd'], 'the explanation', () => {

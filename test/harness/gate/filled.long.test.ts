@@ -34,7 +34,10 @@ describeWithPeers(['etcd'], 'a filled database', () => {
     expect(results.map(({ metric }) => metric)).toEqual(
       expect.arrayContaining([...wanted, 'writeP50Ms', 'crowdedReadP50Ms', 'peakMemoryBytes', 'laggingWriteMeanMs']),
     );
-    expect(notes).toEqual([expect.stringMatching(/^Covered: .*compaction.*memory/)]);
+    expect(notes).toEqual([
+      expect.stringMatching(/^Covered: .*compaction.*memory/),
+      expect.stringMatching(/^Not covered: stalls[^;]*--time-budget 8m/),
+    ]);
     expect(readdirSync(folder)).toEqual([]);
   });
 

@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Backup } from '../../../src/harness/backup/for-load.ts';
-import { coverageNotes, planGate, type GatePlan } from '../../../src/harness/gate/scenarios.ts';
+import { coverageNotes } from '../../../src/harness/gate/coverage.ts';
+import { planGate, type GatePlan } from '../../../src/harness/gate/scenarios.ts';
+import { parseSide } from '../../../src/harness/gate/side.ts';
 import { condensed, inTurns } from '../../../src/harness/gate/turns.ts';
 import { dueLook } from '../../../src/harness/judge/gate/decide.ts';
 import { loadProfile, withRoomFor } from '../../../src/harness/runner/index.ts';
@@ -12,28 +14,31 @@ import { runCli } from '../../support/cli.ts';
 
 const naming = (name: string) => ({ profile: [name], loads: name.startsWith('gate/') ? [] : [loadProfile(name)] });
 const WISHES = { profile: [], loads: [], databaseBytes: undefined, allowFill: false, allowCompaction: false };
+const sidesOf = (...texts: string[]) => texts.map((text) => parseSide(text, '--baseline', {}));
+const [STARTED, RUNNING] = [sidesOf('etcd', 'etcd'), sidesOf('etcd', 'localhost:2379')];
 const names = ({ scenarios }: GatePlan): string[] => scenarios.map(({ profile }) => profile.name);
 
 describe('the scenarios of a gate', () => {
   it('neither fill nor compact a running cluster without permission', () => {
-    const plan = planGate(WISHES, true);
+    const plan = planGate(WISHES, RUNNING);
     expect([plan.databaseBytes, names(plan)]).toEqual([0, ['watches', 'one-writer', 'many-writers', 'many-readers']]);
-    expect(names(planGate({ ...WISHES, allowFill: true }, true))).not.toContain('compaction');
-    expect(names(planGate({ ...WISHES, allowFill: true, allowCompaction: true }, true))).toContain('compaction');
+    expect(names(planGate({ ...WISHES, allowFill: true }, RUNNING))).not.toContain('compaction');
+    expect(names(planGate({ ...WISHES, allowFill: true, allowCompaction: true }, RUNNING))).toContain('compaction');
   });
 
   it.each([
     [naming('steady-state'), 'needs --allow-fill'],
     [{ ...naming('gate/compaction'), allowFill: true }, '--allow-compaction'],
     [{ ...naming('gate/lagging-watches'), allowFill: true }, 'stall the writes'],
+    [naming('gate/cluster'), 'starts its own members'],
     [naming('leader-loss'), 'cannot run the action "kill-leader"'],
   ])('refuse wish %# on a running cluster', (wishes, message) => {
-    expect(() => planGate({ ...WISHES, ...wishes }, true)).toThrow(message);
+    expect(() => planGate({ ...WISHES, ...wishes }, RUNNING)).toThrow(message);
   });
 
   it('run the writers on an empty database, unless its size is given', () => {
     const onEmpty = (databaseBytes?: number): string[] =>
-      planGate({ ...WISHES, databaseBytes }, false)
+      planGate({ ...WISHES, databaseBytes }, STARTED)
         .scenarios.filter(({ isOnEmpty }) => isOnEmpty)
         .map(({ profile }) => profile.name);
     expect([onEmpty(), onEmpty(2 ** 30)]).toEqual([
@@ -44,23 +49,23 @@ describe('the scenarios of a gate', () => {
 
   it('run the writers on a backup only if they are named', () => {
     const onEmpty = (profile: string[]): boolean | undefined =>
-      planGate({ ...WISHES, profile, databaseBytes: 1, backup: {} as Backup }, false).scenarios.find(
+      planGate({ ...WISHES, profile, databaseBytes: 1, backup: {} as Backup }, STARTED).scenarios.find(
         ({ name }) => name === 'gate/one-writer',
       )!.isOnEmpty;
     expect([onEmpty([]), onEmpty(['gate/one-writer'])]).toEqual([true, undefined]);
   });
 
   it('include a compaction if a profile compacts', () => {
-    expect(names(planGate({ ...WISHES, ...naming('steady-state') }, false))).toEqual(['steady-state', 'compaction']);
+    expect(names(planGate({ ...WISHES, ...naming('steady-state') }, STARTED))).toEqual(['steady-state', 'compaction']);
   });
 
   it('add the load of a described cluster to the default ones', () => {
-    const added = planGate({ ...WISHES, loads: [loadProfile('steady-state')] }, false);
-    expect(names(added)).toEqual(['steady-state', ...names(planGate(WISHES, false))]);
+    const added = planGate({ ...WISHES, loads: [loadProfile('steady-state')] }, STARTED);
+    expect(names(added)).toEqual(['steady-state', ...names(planGate(WISHES, STARTED))]);
   });
 
   it('count as covered only with a metric that can fail', () => {
-    const plan = planGate(WISHES, true);
+    const plan = planGate(WISHES, RUNNING);
     const scenarioOf = new Map([
       ['watchP50Ms', plan.scenarios[0]!],
       ['writeP50Ms', plan.scenarios[1]!],
@@ -81,6 +86,36 @@ describe('the scenarios of a gate', () => {
       undefined,
       3,
     ]);
+  });
+});
+
+describe('the stage in which both sides stay up', () => {
+  it.each([
+    [[], undefined, 480, 3, 52],
+    [[], 1_800, 1_800, 5, 127],
+    [['gate/cluster'], undefined, 180, 3, 52],
+    [['gate/cluster'], 720, 720, 6, 112],
+    [['gate/cluster'], 1, 1, 1, 12],
+    [['gate/cluster', 'gate/reads'], undefined, 480, 3, 52],
+  ])('of %j with a budget of %s s: %i s, with %i rounds of %i s', (profile, budgetS, totalS, rounds, loadS) => {
+    const { stage, ...plan } = planGate({ ...WISHES, profile, budgetS }, STARTED);
+    expect([plan.budgetS, stage?.rounds, stage?.profile.phases[0]?.duration]).toEqual([totalS, rounds, 1_000 * loadS]);
+  });
+
+  it.each([
+    [{ profile: ['gate/reads'] }, STARTED, 'add --profile gate/cluster'],
+    [{ budgetS: 300 }, STARTED, '--time-budget 8m'],
+    [{}, RUNNING, 'host:port'],
+    [{}, sidesOf('etcd', 'etcd --wal-dir=/mnt/wal'), 'cannot share --wal-dir)'],
+  ])('is left out of %j, which keeps its five minutes and says why', (wishes, sides, reason) => {
+    const plan = planGate({ ...WISHES, ...wishes }, sides);
+    expect([plan.stage, plan.budgetS, plan.leftOut.at(-1)]).toEqual([undefined, 300, expect.stringContaining(reason)]);
+  });
+
+  it('sends the three Kubernetes loads, and their health check once', () => {
+    const sources = loadProfile('gate/cluster').sources.map(({ name }) => name);
+    expect(sources).toEqual(expect.arrayContaining(['apply', 'events', 'jobs']));
+    expect(sources.filter((name) => name === 'health')).toHaveLength(1);
   });
 });
 

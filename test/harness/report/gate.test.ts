@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { decide, LOOKS } from '../../../src/harness/judge/gate/decide.ts';
+import { parse } from 'yaml';
+import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
+import { decide, gateVerdict, LOOKS } from '../../../src/harness/judge/gate/decide.ts';
+import { decideRounds } from '../../../src/harness/judge/gate/rounds.ts';
+import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
 import { render, renderGateJUnit } from '../../../src/harness/report/index.ts';
 import { wordedDecision } from '../../../src/harness/report/wording/gate.ts';
@@ -39,7 +43,7 @@ const PLAIN = { color: false, width: 100 };
 describe('the result of a gate', () => {
   it('has the verdict first, then one row for each metric with what to do', async () => {
     const markdown = await markdownOf(documentOf(pairsOf(40, 1.2)));
-    expect(markdown).toMatch(/^## ✗ Fail: The candidate is worse than the baseline\.\n/);
+    expect(markdown).toMatch(/^## ✗ Fail: The candidate is worse than the baseline in “CPU time per write”\.\n/);
     expect(markdown).toMatch(
       /\| ✗ CPU time per write \|.*\+19.4%[^]*--bisect \(for cpuMsPerWrite\)[^]*metric: cpuMsPerWrite, upTo/,
     );
@@ -81,9 +85,24 @@ describe('the result of a gate', () => {
 
   it('asks for more time if nothing can be decided', async () => {
     const text = await render(documentOf(pairsOf(2, 1)), 'text', PLAIN);
-    expect(text).toMatch(/^\? INCONCLUSIVE {2}The candidate may be worse/);
+    expect(text).toMatch(/^\? INCONCLUSIVE {2}Too few pairs/);
     expect(text).toContain('Measure longer: --time-budget 20m');
     expect(text).toContain('too noisy');
+  });
+
+  it('gives no warning sign to a small change that only warns', async () => {
+    const pairs = pairsOf(12, 1).map((pair, i) => ({
+      ...pair,
+      candidate: { ...pair.candidate, writeP99Ms: 1.007 * (i % 2 ? 1.6 : 1 / 1.6) },
+    }));
+    const gate = documentOf(pairs);
+    expect(gate.results.find(({ metric }) => metric === 'writeP99Ms')).toMatchObject({ verdict: 'inconclusive' });
+    expect(await render(gate, 'text', PLAIN)).not.toContain('! ');
+  });
+
+  it('says in how many pairs a regression showed, if its typical change is none', async () => {
+    const text = await render(documentOf([...pairsOf(41, 1), ...pairsOf(9, 10)]), 'text', PLAIN);
+    expect(text.replaceAll(/\s+/g, ' ')).toMatch(/FAIL .*CPU time per write.* up to 10\.1 × worse in 9 of 50 pairs/);
   });
 
   it('names the reason why a candidate was not measured', async () => {
@@ -111,5 +130,31 @@ describe('the result of a gate', () => {
     expect(line.match(/\n/g)).toHaveLength(1);
     expect(JSON.parse(line)).toMatchObject({ verdict: 'pass', pairCount: 40 });
     expect(line).not.toContain('"pairs":[');
+  });
+});
+
+describe('the result of a gate whose candidate stalls now and then', () => {
+  const series = { longestMs: [9, 400, 9], rssBytes: [5e7, 6e7, null], expiries: [2] };
+  const rounds = [1_200, 1_300, 900].map((stalledMsPerMin) => ({
+    baseline: { stalledMsPerMin: 0, clusterP99Ms: 12 },
+    candidate: { stalledMsPerMin, clusterP99Ms: 300 },
+    series: { baseline: series, candidate: series },
+  }));
+  const results = decideRounds(rounds, defaultRules());
+  const gate = documentOf([], { ...wordedDecision({ ...decide([], [], 0), verdict: 'fail', results }), rounds });
+
+  it('names the stall, with its rounds and its limit, also as a line of a history', async () => {
+    const line = JSON.parse(historyLine(gate)) as GateDocument;
+    expect(line).not.toHaveProperty('rounds');
+    for (const one of [gate, line]) {
+      expect((await render(one, 'text', PLAIN)).replaceAll(/\s+/g, ' ')).toMatch(
+        /in “Stalled time[^]*: 3 rounds in[^]* worse in 3 of 3 rounds 0 \S+ → 1.2 s, worse above \+100% and 150 ms/,
+      );
+    }
+  });
+
+  it('passes with the entries that it printed', () => {
+    const { rules } = acceptRegressions(defaultRules(), parse(acceptedFile(gate)!), 'a.yaml', '2026-12-17');
+    expect(gateVerdict(decideRounds(rounds, rules))).toBe('pass');
   });
 });

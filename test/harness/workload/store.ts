@@ -1,6 +1,6 @@
 /** A small in-memory key-value store with etcd's revisions, to run scripts against. */
 import { type ByteSource, byteStringOf, writeBytes } from '../../../src/common/base/bytes.ts';
-import type { LoadRequest, Reply } from '../../../src/harness/workload/index.ts';
+import type { Call, LoadRequest, Reply } from '../../../src/harness/workload/index.ts';
 
 export interface StoredKey {
   value: Uint8Array;
@@ -26,7 +26,7 @@ export class Store {
   revision = 1;
   private nextLease = 1000n;
 
-  answer(load: LoadRequest): Reply {
+  answer(load: LoadRequest | Call): Reply {
     switch (load.method) {
       case 'range':
         return { ...NOTHING, ...this.range(load.request), revision: this.revision };
@@ -51,6 +51,7 @@ export class Store {
       case 'leaseKeepAlive':
         return { ...NOTHING, leaseId: load.request.id!, ttlS: this.leases.get(load.request.id!) ?? 0 };
       case 'compact':
+      case 'watch':
       case 'status':
         return { ...NOTHING, revision: this.revision };
     }

@@ -21,7 +21,7 @@ export const STAGE_METRICS = {
   watchOpenP50Ms: cost('Opening of a watch, p50', 0.5),
   largeWriteP50Ms: cost('Write of 300 KiB, p50', 0.5),
   expiryWaitMs: cost('Longest wait while a lease expires', 1, { floor: 25 }),
-  stalledMsPerMin: cost('Standstill of requests per minute', 1, { floor: 75 }),
+  stalledMsPerMin: cost('Stalled time per minute', 1, { floor: 75 }),
   followerLagMs: cost('Lag of the slowest member', 1, { floor: 50 }),
   replicatedWatchP50Ms: cost('Watch event on three members, p50', 0.3),
   clusterP99Ms: cost('Response time on three members, p99', 1, { floor: 10 }),

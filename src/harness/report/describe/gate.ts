@@ -240,10 +240,11 @@ function intervalText({
 }
 
 function checkRow(result: MetricResult): CheckRow {
+  const [change, range] = [ifKnown(result.ratio, changeText), intervalText(result)];
   return {
     mark: markOf(result),
     name: nameOf(result),
-    value: joined([ifKnown(result.ratio, changeText), ifKnown(intervalText(result), (range) => `(${range})`)], ' '),
+    value: change && range ? `${change} (${range})` : (change ?? range ?? ''),
     limit: joined([figuresOf(result).join('\u00a0→\u00a0'), limitText(result, '\u00a0')], ', '),
   };
 }

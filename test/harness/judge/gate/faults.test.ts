@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import {
   faultOfAnswers,
+  faultOfSyncs,
   faultsOfMember,
   judgeFaults,
   type SideFault,
@@ -62,4 +63,17 @@ it('lets no fault excuse one of another kind', () => {
 
 it('does not pass a gate that was cut short', () => {
   expect(judgeFaults([], true)).toMatchObject([{ verdict: 'inconclusive' }]);
+});
+
+it.each([
+  [100, 0, false, 'unsafe'],
+  [100, 1, false, undefined],
+  [100, 50, true, 'unsafe'],
+  [100, 99, true, undefined],
+  [0, 0, true, undefined],
+  [undefined, 0, true, undefined],
+  [100, undefined, true, undefined],
+])('100 writes with %s syncs of the baseline and %s of the candidate, serial %s: %s', (before, syncs, isSerial, id) => {
+  const side = { writes: 100, isSerial };
+  expect(faultOfSyncs({ ...side, syncs: before }, { ...side, syncs })?.id).toBe(id);
 });

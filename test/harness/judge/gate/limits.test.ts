@@ -6,7 +6,7 @@ import { defaultRules, knownMetric } from '../../../../src/harness/judge/gate/me
 import { compareWithHistory } from '../../../../src/harness/judge/gate/newest.ts';
 import { CPU, type RunFigure } from '../../../../src/harness/judge/gate/run-figures.ts';
 import { spreadVerdicts } from '../../../../src/harness/judge/gate/spread.ts';
-import { ERROR_RATES, worseVerdicts } from '../../../../src/harness/judge/gate/worse.ts';
+import { ERROR_RATES, judgeMetrics } from '../../../../src/harness/judge/gate/worse.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { CLEAN_AUDIT } from '../../../support/run-builder.ts';
 import { type Change, errors, night, RUN, same, server, total } from './runs.ts';
@@ -47,7 +47,7 @@ it.each([
 ])('counts %j against a pass, but not for a fail', (lacking) => {
   const verdictWith = (candidate: number) => {
     const pairs = [...DAYS.map(() => ({ baseline: 100, candidate })), lacking];
-    return worseVerdicts([{ name: 'a', better: 'lower', smallestEffect: 0.05, pairs }], ERROR_RATES)[0];
+    return judgeMetrics([{ name: 'a', better: 'lower', smallestEffect: 0.05, pairs }], ERROR_RATES)[0]!.verdict;
   };
   expect([verdictWith(100), verdictWith(200)]).toEqual(['inconclusive', 'inconclusive']);
 });

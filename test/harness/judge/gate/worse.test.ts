@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import { ERROR_RATES, worseVerdicts, type PairedMetric } from '../../../../src/harness/judge/gate/worse.ts';
+import { ERROR_RATES, judgeMetrics, type PairedMetric } from '../../../../src/harness/judge/gate/worse.ts';
 import { holmAdjusted, ratioOf, type PairedFigure } from '../../../../src/harness/results/stats/index.ts';
 
 const metric = (pairs: PairedFigure[], better: PairedMetric['better'] = 'lower'): PairedMetric => ({
@@ -10,7 +10,7 @@ const metric = (pairs: PairedFigure[], better: PairedMetric['better'] = 'lower')
   smallestEffect: 0.05,
   pairs,
 });
-const verdictsOf = (...metrics: PairedMetric[]) => worseVerdicts(metrics, ERROR_RATES);
+const verdictsOf = (...metrics: PairedMetric[]) => judgeMetrics(metrics, ERROR_RATES).map(({ verdict }) => verdict);
 
 /** Pairs that share a wandering machine mood and differ by `ratio` with a few percent of noise each. */
 function slices(seed: number, count: number, ratio: number, noise = 0.03): PairedFigure[] {
@@ -115,6 +115,25 @@ describe('the limits', () => {
     [10, 'inconclusive'],
   ])('count %i pairs without the candidate against a pass: %s', (count, verdict) => {
     expect(verdictsOf(metric([...times(15, 100), ...times(count, undefined)]))).toEqual([verdict]);
+  });
+
+  it.each([
+    [24, 1, 0, 'pass'],
+    [24, 3, 0, 'inconclusive'],
+    [24, 3, 2, 'pass'],
+    [50, 8, 0, 'inconclusive'],
+    [50, 9, 0, 'fail'],
+    [200, 3, 0, 'pass'],
+  ])('of %i pairs, %i ten times slower and %i ten times faster: %s', (count, slower, faster, verdict) => {
+    const pairs = [...times(count - slower - faster, 100), ...times(slower, 1_000), ...times(faster, 10)];
+    const [judged] = judgeMetrics([metric(pairs)], ERROR_RATES);
+    expect(judged).toEqual(
+      verdict === 'pass' ? { verdict } : { verdict, worseIn: slower, worstRatio: expect.closeTo(10) as number },
+    );
+  });
+
+  it('count a rate that collapses in some pairs', () => {
+    expect(verdictsOf(metric([...times(41, 100), ...times(9, 10)], 'higher'))).toEqual(['fail']);
   });
 
   it('ignore pairs in which neither side was measured', () => {

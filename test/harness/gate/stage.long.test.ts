@@ -1,0 +1,52 @@
+/** One short round of the stage in which both sides stay up, with real members. */
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { STAGE_METRICS } from '../../../src/harness/judge/gate/metrics.ts';
+import { render } from '../../../src/harness/report/index.ts';
+import type { GateDocument } from '../../../src/harness/results/gate.ts';
+import { parseResult } from '../../../src/harness/store/parse-result.ts';
+import { runCli } from '../../support/cli.ts';
+import { describeWithPeers, peerPath } from '../../support/peers.ts';
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'etcdmark-stage-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+async function gate(baseline: string, candidate: string): Promise<GateDocument> {
+  const folder = newFolder();
+  const sides = [`--baseline=${baseline} data-root=${folder}`, `--candidate=${candidate} data-root=${folder}`];
+  const { stdout, stderr } = await runCli(['gate', ...sides, '--profile=gate/cluster', '--time-budget=1s', '--json']);
+  expect(stdout, stderr).not.toBe('');
+  expect(readdirSync(folder)).toEqual([]);
+  return parseResult(stdout, 'stdout') as GateDocument;
+}
+
+describeWithPeers(['etcd'], 'a round', () => {
+  it('measures every metric on three members, and is too little for a verdict', async () => {
+    const result = await gate(peerPath('etcd'), peerPath('etcd'));
+    const { verdict, rounds } = result;
+    // On a busy machine the lease can expire after the round.
+    const sure = Object.keys(STAGE_METRICS).filter((metric) => metric !== 'expiryWaitMs');
+    expect(Object.keys(rounds![0]!.candidate)).toEqual(expect.arrayContaining(sure));
+    expect([verdict, rounds!.length, rounds![0]!.series.baseline.longestMs.length]).toEqual(['inconclusive', 1, 12]);
+    expect(await render(result, 'html')).toMatch(/Longest wait of a request, over time[^]*Memory over time/);
+  });
+
+  it('says that memory was not compared with a program that has no profiler', async () => {
+    const script = join(newFolder(), 'stand-in');
+    const main = join(import.meta.dirname, '../../../dist/main.js');
+    writeFileSync(script, `#!/bin/sh\nexec "${process.execPath}" "${main}" serve "$@"\n`, { mode: 0o755 });
+    const { rounds, notes } = await gate(peerPath('etcd'), script);
+    expect(rounds![0]!.candidate['watchOpenP50Ms']).toBeGreaterThan(0);
+    expect(notes.join(' ')).toMatch(/Not covered: .*Memory that stays/);
+  });
+
+  it('calls a candidate unsafe that does not sync', async () => {
+    const { verdict, results } = await gate(peerPath('etcd'), `${peerPath('etcd')} --unsafe-no-fsync`);
+    expect([verdict, results[0]!.text]).toEqual(['fail', expect.stringContaining('The candidate is unsafe')]);
+  });
+});

@@ -1,0 +1,85 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { failedMetrics, gateVerdict, LOOKS, ROUNDS_ERROR_SHARE } from '../../../../src/harness/judge/gate/decide.ts';
+import { defaultRules, STAGE_METRICS } from '../../../../src/harness/judge/gate/metrics.ts';
+import { nextSteps } from '../../../../src/harness/judge/gate/next-step.ts';
+import { budgetOfRoundsS, decideRounds, roundsIn } from '../../../../src/harness/judge/gate/rounds.ts';
+import type { Pair } from '../../../../src/harness/results/gate.ts';
+import { sum } from '../../../../src/harness/results/stats/index.ts';
+
+const RULES = defaultRules(Object.keys(STAGE_METRICS));
+const EQUAL = Object.fromEntries(RULES.map(({ metric }) => [metric, 1]));
+
+/** `worse` rounds in which only the candidate stood still, and `better` ones in which only the baseline did. */
+function rounds(count: number, worse: number, better = 0, stalledMs = 1_000): Pair[] {
+  return Array.from({ length: count }, (_, i) => ({
+    baseline: { ...EQUAL, stalledMsPerMin: i >= count - better ? stalledMs : 0 },
+    candidate: { ...EQUAL, stalledMsPerMin: i < worse ? stalledMs : 0 },
+  }));
+}
+
+const verdictOf = (all: readonly Pair[]) => gateVerdict(decideRounds(all, RULES));
+
+it.each([
+  [2, 0, 0, 'inconclusive'],
+  [2, 2, 0, 'inconclusive'],
+  [3, 0, 0, 'pass'],
+  [3, 0, 3, 'pass'],
+  [3, 1, 0, 'inconclusive'],
+  [3, 1, 1, 'pass'],
+  [3, 2, 1, 'inconclusive'],
+  [3, 3, 0, 'fail'],
+  [6, 1, 0, 'pass'],
+  [6, 3, 0, 'inconclusive'],
+  [6, 3, 3, 'inconclusive'],
+  [6, 4, 0, 'fail'],
+  [12, 5, 0, 'fail'],
+  [12, 5, 4, 'pass'],
+])('%i rounds, of which %i are worse and %i better: %s', (count, worse, better, verdict) => {
+  expect(verdictOf(rounds(count, worse, better))).toBe(verdict);
+});
+
+it('lets a baseline without any stall allow twice the floor', () => {
+  expect([149, 151].map((stalledMs) => verdictOf(rounds(3, 3, 0, stalledMs)))).toEqual(['pass', 'fail']);
+});
+
+it('does not pass what the candidate measured in no round, or in only some', () => {
+  const without = (count: number): Pair[] =>
+    rounds(3, 0).map((one, i) =>
+      i < count ? { ...one, candidate: { ...one.candidate, expiryWaitMs: undefined } } : one,
+    );
+  expect([1, 3].map((count) => verdictOf(without(count)))).toEqual(['inconclusive', 'inconclusive']);
+});
+
+it('shares the rate of false alarms with the pairs', () => {
+  expect(ROUNDS_ERROR_SHARE + sum(LOOKS, ({ errorShare }) => errorShare)).toBeCloseTo(1, 9);
+});
+
+it('asks for the time of twice as many rounds, and gets them', () => {
+  const results = decideRounds(rounds(3, 1), RULES).map((one) => ({ ...one, text: '', profile: 'gate/cluster' }));
+  expect(nextSteps({ verdict: 'inconclusive', durationS: 480, results })).toEqual([
+    { id: 'longer', minutes: 12, profile: 'gate/cluster' },
+  ]);
+  expect(roundsIn(budgetOfRoundsS(6)).count).toBe(6);
+});
+
+describe('the recorded rounds of real etcds', () => {
+  const file = new URL('../../../golden/gate/rounds.json', import.meta.url);
+  const { equal, planted } = JSON.parse(readFileSync(file, 'utf8')) as {
+    equal: Pair[][];
+    planted: { fault: string; metric: string; rounds: Pair[] }[];
+  };
+  const swapped = (all: readonly Pair[]): Pair[] =>
+    all.map(({ baseline, candidate }) => ({ baseline: candidate, candidate: baseline }));
+
+  it('fail no gate of equal sides, and pass three of four', () => {
+    const verdicts = [...equal, ...equal.map(swapped)].map(verdictOf);
+    expect(verdicts).not.toContain('fail');
+    expect(verdicts.filter((verdict) => verdict === 'pass').length).toBeGreaterThanOrEqual(0.75 * verdicts.length);
+  });
+
+  it.each(planted)('name $metric first for $fault, and nothing for its repair', ({ metric, rounds: recorded }) => {
+    expect(failedMetrics(decideRounds(recorded, RULES))[0]?.metric).toBe(metric);
+    expect(verdictOf(swapped(recorded))).not.toBe('fail');
+  });
+});
