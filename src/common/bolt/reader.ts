@@ -47,6 +47,8 @@ export interface BoltReader {
    * has exactly one use. Throws BoltDamage.
    */
   all(): Generator<BoltBucket, void, void>;
+  /** The pages that are not free. It reads the whole file. Throws BoltDamage. */
+  inUseBytes(): number;
 }
 
 /** The file is not a bbolt file, or it is damaged. The message does not name the file. */
@@ -134,6 +136,17 @@ class Reader implements BoltReader {
     const used = this.#rootPages.slice();
     for (const name of this.buckets) yield { name, entries: this.#entries(name, used) };
     this.#checkFreeList(used);
+  }
+
+  inUseBytes(): number {
+    const used = this.#rootPages.slice();
+    for (const name of this.buckets) {
+      const entries = this.#entries(name, used);
+      while (entries.next().done !== true);
+    }
+    let pages = 0;
+    for (let bits of used) for (; bits > 0; bits >>>= 1) pages += bits & 1;
+    return pages * this.pageBytes;
   }
 
   *#entries(bucket: ByteString, used: Uint8Array): Generator<BoltEntry, void, void> {

@@ -20,6 +20,8 @@ const EBS_SAVED_S = 1;
 const READ = '2026-12';
 const MIB = 1 << 20;
 const GP2_MOST_GIB = 16_384;
+const GP2_CREDITS = 5_400_000;
+const GP2_WRITE_BYTES = 256 * 1024;
 /** The note of a model whose latencies come from the provider's promise. */
 const PROMISE = 'latencies are assumed from what the provider promises: probe the volume';
 
@@ -33,15 +35,24 @@ const WRITES_PER_SYNC = 2.13;
 
 /**
  * The baseline is 3 IOPS per GiB, at least 100. A smaller volume than 1,000 GiB reaches 3,000 IOPS until its 5.4 million
- * credits are used up. Credits come back at the baseline rate.
+ * credits are used up. Credits come back at the baseline rate. One write has at most 256 KiB, which limits the throughput as well.
  */
 function gp2(sizeGiB: number): DiskModel {
   const baseline = Math.min(16_000, Math.max(100, 3 * sizeGiB));
   const writes: LimitModel =
     baseline >= 3000
       ? flatLimit('writes', baseline)
-      : { unit: 'writes', baselinePerS: baseline, burstPerS: 3000, credits: 5_400_000 };
+      : { unit: 'writes', baselinePerS: baseline, burstPerS: 3000, credits: GP2_CREDITS };
   const throughput = sizeGiB <= 170 ? 128 : 250;
+  const bytes: LimitModel =
+    baseline * GP2_WRITE_BYTES >= throughput * MIB
+      ? flatLimit('bytes', throughput * MIB)
+      : {
+          unit: 'bytes',
+          baselinePerS: baseline * GP2_WRITE_BYTES,
+          burstPerS: throughput * MIB,
+          credits: GP2_CREDITS * GP2_WRITE_BYTES,
+        };
   return {
     name: `gp2:${sizeGiB}GiB`,
     title: `EBS gp2, ${sizeGiB} GiB, credits full at the start`,
@@ -51,7 +62,7 @@ function gp2(sizeGiB: number): DiskModel {
     writesPerSync: WRITES_PER_SYNC,
     bytesPerS: throughput * MIB,
     latency: lognormal(1300, 0.31, 0.001, 5, 10),
-    limits: [writes, flatLimit('bytes', throughput * MIB)],
+    limits: [writes, bytes],
   };
 }
 
@@ -81,6 +92,10 @@ function gp3(speed: Speed = namedVolume(VOLUME_TYPES.gp3)): DiskModel {
 
 const GP3_BUSY: DiskModel = {
   ...gp3(),
+  objection: {
+    verdict: 'inconclusive',
+    text: 'other work takes an unknown part of its IOPS: probe it beside that work',
+  },
   name: 'gp3-busy',
   title: 'EBS gp3 as a root volume with other work on it',
   sources: [EC2_GUIDE, OCP_MEASURED, SAVED_MEASURED],

@@ -20,6 +20,8 @@ export interface VolumeType {
   readonly perGiB?: Speed;
   /** How much can be ordered beyond the base, if speed is ordered apart from size. */
   readonly ratios?: { readonly iopsPerGiB: number; readonly mibPerSPerIops: number };
+  /** Above this throughput, each of the IOPS brings less. */
+  readonly slowerAbove?: { readonly mibPerS: number; readonly mibPerSPerIops: number };
   /** What its provider designs it for. */
   readonly durabilityPercent?: number;
 }
@@ -47,8 +49,9 @@ export const VOLUME_TYPES = {
     unit: 'MiB/s',
     base: { iops: 0, mibPerS: 0 },
     least: { sizeGiB: 4, iops: 100 },
-    most: { sizeGiB: 16_384, iops: 64_000, mibPerS: 500 },
+    most: { sizeGiB: 16_384, iops: 64_000, mibPerS: 1000 },
     ratios: { iopsPerGiB: 50, mibPerSPerIops: 0.25 },
+    slowerAbove: { mibPerS: 500, mibPerSPerIops: 16 / 1024 },
     durabilityPercent: 99.8,
   },
   io2: {
@@ -135,6 +138,17 @@ export const roundedUp = (value: number): number => Math.ceil(value - NOISE);
 const roundedDown = (value: number): number => Math.floor(value + NOISE);
 const within = (value: number, least: number, most: number): number => Math.max(least, Math.min(most, value));
 
+/** For a type whose speed is ordered apart from its size. */
+function iopsForThroughput({ ratios, slowerAbove }: VolumeType, mibPerS: number): number {
+  const { mibPerSPerIops } = slowerAbove !== undefined && mibPerS > slowerAbove.mibPerS ? slowerAbove : ratios!;
+  return roundedUp(mibPerS / mibPerSPerIops);
+}
+
+function throughputOfIops({ ratios, slowerAbove }: VolumeType, iops: number): number {
+  const mibPerS = iops * ratios!.mibPerSPerIops;
+  return Math.min(mibPerS, slowerAbove ? Math.max(slowerAbove.mibPerS, iops * slowerAbove.mibPerSPerIops) : Infinity);
+}
+
 /**
  * The smallest volume that the provider accepts and that meets the need, or comes nearest to it. What `given` names replaces the need,
  * and stays as it is if it can be ordered. A speed that follows from the size or the IOPS is only reached.
@@ -158,12 +172,12 @@ export function sizedVolume(type: VolumeType, need: Volume, given: Partial<Volum
       mibPerS: throughputFrom(base.mibPerS + sizeGiB * perGiB.mibPerS),
     };
   }
-  const { iopsPerGiB, mibPerSPerIops } = ratios!;
-  const forThroughput = given.iops === undefined ? roundedUp(wantedMiBPerS / mibPerSPerIops) : 0;
+  const { iopsPerGiB } = ratios!;
+  const forThroughput = given.iops === undefined ? iopsForThroughput(type, wantedMiBPerS) : 0;
   const orderedIops = Math.max(wantedIops, forThroughput);
   const sizeGiB = sizeFrom(orderedIops > base.iops ? orderedIops / iopsPerGiB : 0);
   const iops = within(orderedIops, least.iops, sizeGiB * iopsPerGiB);
-  const possibleMiBPerS = throughputFrom(iops * mibPerSPerIops);
+  const possibleMiBPerS = throughputFrom(throughputOfIops(type, iops));
   return { sizeGiB, iops, mibPerS: base.mibPerS === 0 ? possibleMiBPerS : Math.min(wantedMiBPerS, possibleMiBPerS) };
 }
 

@@ -1,7 +1,8 @@
 /** What a plan is made for: the objects of a cluster, how often they are written, and how its etcd is set up. */
 import { assumed, type Figure, type Input, measured, type Read } from './estimate.ts';
 import { keepsLogUntilSnapshot, type PresentDatabase } from '../judge/index.ts';
-import type { Settings } from '../results/run/index.ts';
+import type { LoadObjects, Settings } from '../results/run/index.ts';
+import type { Contents, Plan } from './document.ts';
 import { PODS_PER_NODE } from '../workload/index.ts';
 
 /** A number that depends on figures. It reads them through `read`, so that an estimate can vary them. */
@@ -20,8 +21,11 @@ export interface ObjectKind {
   /** Bytes of a key, if they are known. */
   readonly keyBytes?: number;
   readonly updatesPerS: Quantity;
-  /** Objects created per second. As many are deleted. */
+  /** Objects created per second. As many are deleted, but for `keptShare` of them. */
   readonly createsPerS: Quantity;
+  readonly keptShare?: number | undefined;
+  /** How many times larger than the usual value a written one is. A few large objects can have most of the writes. */
+  readonly writeFactor?: number | undefined;
   /** What the count and the writes grow with. */
   readonly growsWith: 'nodes' | 'pods' | 'nothing';
   /** The kind in a cluster of another size, if it does not simply grow in proportion. */
@@ -56,6 +60,12 @@ export interface Cluster {
   readonly sizeFactor?: Quantity;
   /** What the file holds besides them. */
   readonly otherBytes?: number;
+  /** The part of `otherBytes` that may be objects, and how many times as many there would be by now. */
+  readonly unexplained?: { readonly bytes: number; readonly factor: number };
+  /** What the file was seen to hold. */
+  readonly contents?: Contents | undefined;
+  readonly jobs?: LoadObjects['jobs'];
+  readonly leftOut?: Plan['leftOut'];
   /** The kinds that decide the use of pages and the mean size of a write; by default `kinds`. */
   readonly mix?: readonly ObjectKind[];
   readonly inputs?: readonly Input[];
@@ -74,16 +84,21 @@ export const EVENT_TTL_S = 3600;
 export const RENEW_LEASE_S = 10;
 export const none: Quantity = () => 0;
 
+/** kube-apiserver compacts to the revision of one interval ago, so the history covers one to two intervals. */
+export function meanHistoryS(compactEveryS: number): number {
+  return 1.5 * compactEveryS;
+}
+
 /** Source of the default: etcd 3.5, --snapshot-count. */
 export function logEntriesOf(version: string, snapshotCount = 100_000): number {
   return LOG_ENTRIES + (keepsLogUntilSnapshot(version) ? snapshotCount : 0);
 }
 
-/** The same cluster with more or fewer nodes and pods. Writes grow with the objects. */
-export function resized(cluster: Cluster, nodes: number, pods: number): Cluster {
+/** The same cluster with more or fewer nodes and pods. Writes grow with the objects. If it has none, its objects grow by `otherwise`. */
+export function resized(cluster: Cluster, nodes: number, pods: number, otherwise = 1): Cluster {
   const factors = {
-    nodes: cluster.nodes === 0 ? 1 : nodes / cluster.nodes,
-    pods: cluster.pods === 0 ? 1 : pods / cluster.pods,
+    nodes: cluster.nodes === 0 ? otherwise : nodes / cluster.nodes,
+    pods: cluster.pods === 0 ? otherwise : pods / cluster.pods,
     nothing: 1,
   };
   const kinds = cluster.kinds.map((kind) => {
@@ -107,10 +122,14 @@ export function resized(cluster: Cluster, nodes: number, pods: number): Cluster 
     const factor = present(read);
     return Math.max(factor, 1 - (1 - Math.min(1, factor)) / growth);
   };
-  // What a stated size holds beyond the known objects is taken for objects too. In a measured file it is free space.
-  const { otherBytes = 0 } = cluster;
-  const other = cluster.measured?.isGiven ? { otherBytes: otherBytes * Math.max(factors.nodes, factors.pods) } : {};
-  return { ...cluster, ...other, nodes, pods, kinds, sizeFactor };
+  const { unexplained } = cluster;
+  const doubt = unexplained && { ...unexplained, factor: unexplained.factor * Math.max(factors.nodes, factors.pods) };
+  return { ...cluster, ...(doubt && { unexplained: doubt }), nodes, pods, kinds, sizeFactor };
+}
+
+/** The same cluster, that many times as large. */
+export function scaled(cluster: Cluster, factor: number): Cluster {
+  return resized(cluster, factor * cluster.nodes, factor * cluster.pods, factor);
 }
 
 export interface ClusterSizes {

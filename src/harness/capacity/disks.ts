@@ -25,7 +25,8 @@ export type Sized = Candidate & { readonly sized: Volume };
 const GIB = 2 ** 30;
 
 export interface Demand {
-  readonly today: DiskLoad;
+  /** The load of a cluster that is that many times as large as today's. */
+  readonly resizedLoad: (factor: number) => DiskLoad;
   /** At the end of the plan. */
   readonly load: DiskLoad;
   readonly members: number;
@@ -111,7 +112,7 @@ export function offerOf(disk: Sized, demand: Demand): Offer {
     verdict,
     text: fitText(ruling),
     ...fit,
-    growthFactor: growthFactor(disk, demand.today),
+    growthFactor: growthFactor(disk, demand.resizedLoad),
     syncP50Ms: modelQuantileMs(disk, 0.5),
     longestSyncMs: longestModelledMs(disk),
     sizeGiB: sized.sizeGiB,

@@ -1,6 +1,7 @@
 /** A plan as it is stored. */
 import { z } from 'zod';
 import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
+import { REMEDY_IDS } from '../judge/plan/index.ts';
 import { ResourcesSchema } from '../results/run/probe.ts';
 import { RecommendationSchema } from '../results/run/advice.ts';
 import { StatedClusterSchema } from '../results/run/cluster.ts';
@@ -78,8 +79,15 @@ const OrderedSchema = SizedSchema.extend({
       growthFactor: number.nullable(),
       /** Otherwise it is priced at the recommended size. */
       isSizeKnown: flag,
-      lacks: listOf(object({ resource: ResourcesSchema.keyof(), ...fields(number, 'has', 'needs') })),
+      /** `isAssumed`: only because it is unknown what the volume saves up. */
+      lacks: listOf(
+        object({ resource: ResourcesSchema.keyof(), ...fields(number, 'has', 'needs'), isAssumed: flag.optional() }),
+      ),
     }).optional(),
+    /** What the only disk of the plan lacks first if the cluster is resized, and at how many times its size. */
+    volumeLimit: object({ resource: ResourcesSchema.keyof(), growthFactor: number }).optional(),
+    /** The memory of the machine from etcd 3.6 on, if that is less than the plan orders. */
+    newerMemoryBytes: number.optional(),
     steps: listOf(object({ ...FELT, pricePerMonth: number.nullable() }), 1).optional(),
     byIops: listOf(object(FELT), 1).optional(),
     /** The disks that are as good a choice as `disk`. */
@@ -100,14 +108,45 @@ export type ClusterNeeds = z.infer<typeof OrderedSchema>;
 const dates = object(fields(text.nullable(), 'value', 'low', 'high'));
 const SIZES = fields(number, 'lowBytes', 'bytes', 'highBytes');
 
+/** Keys and values. The history is what a compaction would remove. */
+const USE = { name: text, ...fields(number, 'count', 'liveBytes', 'historyBytes') };
+
+/** What a file holds. The lists have only the largest, and those first. A `writer` is a manager in `managedFields`. */
+const ContentsSchema = object({
+  /** The rest of the file is unused space within pages, and etcd's own records. */
+  ...fields(number, 'fileBytes', 'liveBytes', 'historyBytes', 'freeBytes'),
+  /** How many objects are. */
+  encrypted: number,
+  /** Only for a running etcd. Its objects and history are estimated from a sample, and from the writes of this time. */
+  watchedS: number.optional(),
+  kinds: listOf(
+    object({ ...USE, namespace: object({ name: text, bytes: number }).optional(), writer: text.optional() }),
+  ),
+  namespaces: listOf(object(USE)),
+  rewritten: listOf(
+    object({
+      kind: text,
+      ...fields(text.optional(), 'namespace', 'name', 'writer'),
+      ...fields(number, 'writes', 'valueBytes'),
+    }),
+  ),
+  remedies: listOf(object({ id: z.enum(REMEDY_IDS), kind: text.optional(), savesBytes: number })),
+});
+export type Contents = z.infer<typeof ContentsSchema>;
+
 /** As early releases stored it. */
 export const PlanWithoutOrderSchema = documentOf('plan', {
   source: text,
   ...fields(number, 'members', 'growthPerMonth'),
   ...SizedSchema.shape,
   quotaReached: dates,
-  /** The largest cluster of this kind that one etcd carries, and what is then at its limit. */
-  carries: object({ nodes: estimate, pods: estimate, limit: z.enum(['database', 'load', 'disk', 'kubernetes']) }),
+  /** The largest cluster of this kind that one etcd carries, and what is then at its limit. From `nodesInQuota` on, that takes a larger quota. */
+  carries: object({
+    nodes: estimate,
+    pods: estimate,
+    limit: z.enum(['database', 'load', 'disk', 'kubernetes']),
+    nodesInQuota: number.optional(),
+  }),
   largest: KindSchema.extend({ share: number }),
   /** The cheapest first. */
   remedies: listOf(object({ text, savesBytes: number })),
@@ -127,8 +166,18 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   horizon: object({ from: text, until: text, months: number }),
   byMonth: listOf(object({ month: text, ...SIZES }), 1),
   alertReached: dates,
-  /** The day until which the user's own volume has what is recommended. */
+  /** The day until which the user's own volume has what is recommended, and neither the quota nor another limit is reached. */
   enoughUntil: text.nullish(),
+  /** The limit of Kubernetes or etcd that the cluster passes on this day, before the plan ends. No disk passes then. */
+  beyond: object({ figure: z.enum(['nodes', 'pods', 'databaseBytes']), most: number, day: text }).optional(),
+  /** What the database has besides that of the plan. */
+  leftOut: z.enum(['operators', 'all-but-load']).optional(),
+  contents: ContentsSchema.optional(),
+  /** How many CI jobs at a time stay below the alert of each quota, also if finished runs stay for `prunedS` and not for `keptS`. */
+  jobsFit: object({
+    quotas: listOf(object({ ...fields(number, 'quotaBytes', 'jobs'), prunedJobs: number.optional() }), 1),
+    pruning: object(fields(number, 'keptS', 'prunedS', 'savesBytes')).optional(),
+  }).optional(),
   settings: listOf(RecommendationSchema.pick({ setting: true, answer: true, recommended: true })),
   prices: object({ currency: text, ...fields(text.optional(), 'region', 'asOf'), sources: texts }),
   cluster: StatedClusterSchema.optional(),

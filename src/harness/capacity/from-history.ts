@@ -126,6 +126,7 @@ export function withTrend(observed: Observed | undefined, trend: Trend): Observe
     },
     burstFactor: trend.peakWritesPerS / writesPerS || 1,
     warnings: [...(observed?.warnings ?? []), ...trend.warnings],
+    contents: observed?.contents,
     ...(observed?.retention && { retention: observed.retention }),
   };
 }

@@ -24,6 +24,11 @@ const SIZES = 4_000;
 /** Writes of a Job besides its creation and its deletion. Source: the model `pod`. */
 const WRITES_OF_JOB = 4;
 
+/** Source: assumed; published runs have from 3 kB to over 1 MB. */
+const ASSUMED_SIZE_SPREAD = 3;
+const ASSUMED_SIZES =
+  'The sizes of runs and tasks are assumed, and yours can be ten times larger: set run-size and task-size, or use --snapshot.';
+
 /** What one operation does to one kind of object. */
 interface Effect {
   readonly object: string | undefined;
@@ -47,17 +52,19 @@ export function observeProfile(profile: Profile, compactEveryS = COMPACT_EVERY_S
   return { ...observed, ...(isLearned && { origin: 'given' }), inputs: given };
 }
 
-export function observedLoad({ kinds, burstFactor }: LoadObjects, source: string): Observed {
+export function observedLoad({ kinds, burstFactor, jobs }: LoadObjects, source: string): Observed {
   const kept = kinds.filter(({ isKept }) => isKept).map(({ name }) => name);
   const warning = `Nothing deletes the ${kept.join(' and ')} that this load creates. The plan counts those of one run; if the load goes on, it fills any quota.`;
   return {
-    kinds,
+    kinds: kinds.map((kind) => ({ ...kind, keptShare: kind.keptShare ?? Number(kind.isKept) })),
     burstFactor,
+    jobs,
+    leftOut: 'all-but-load',
     source,
     origin: 'assumed',
-    sizeSpread: 1.1,
+    sizeSpread: jobs?.isSizeAssumed ? ASSUMED_SIZE_SPREAD : 1.1,
     rateSpread: 1.2,
-    warnings: kept.length > 0 ? [warning] : [],
+    warnings: [...(kept.length > 0 ? [warning] : []), ...(jobs?.isSizeAssumed ? [ASSUMED_SIZES] : [])],
   };
 }
 
@@ -84,8 +91,9 @@ export function objectsOf(
       }));
     });
   const writesAt = (level: number): number =>
-    sum(effectsAt(level).map(({ updates, creates }) => updates + 2 * creates));
-  const kinds = keyspaceOf(profile, '/plan', 1).objects.map(({ name, kind, values }) => {
+    sum(effectsAt(level), ({ updates, creates, lifeMs }) => updates + (lifeMs === Infinity ? 1 : 2) * creates);
+  const { objects } = keyspaceOf(profile, '/plan', 1);
+  const kinds = objects.map(({ name, kind, values }) => {
     const effects = effectsAt(levels.usual).filter(({ object }) => object === name);
     const updatesPerS = sum(effects.map(({ updates }) => updates));
     const createsPerS = sum(effects.map(({ creates }) => creates));
@@ -96,16 +104,54 @@ export function objectsOf(
     const count = Math.round(Math.max(kind.count, added));
     // Objects grow with each write: take the middle of their life, or of the history.
     const writes = createsPerS > 0 ? updatesPerS / createsPerS / 2 : (compactEveryS * updatesPerS) / Math.max(1, count);
-    const isKept = effects.some(({ lifeMs }) => lifeMs === Infinity);
-    return { name: resourceOfPath(kind.resource), count, ...sizesOf(values, writes), updatesPerS, createsPerS, isKept };
+    const kept = keptOf(
+      sum(effects, ({ creates, lifeMs }) => (lifeMs === Infinity ? creates : 0)),
+      createsPerS,
+    );
+    return {
+      name: resourceOfPath(kind.resource),
+      count,
+      ...sizesOf(values, writes),
+      updatesPerS,
+      createsPerS,
+      ...kept,
+    };
   });
+  const jobs = jobsOf(profile, new Map(objects.map(({ name }, i) => [name, kinds[i]!])));
   return {
+    ...(jobs && { jobs }),
     kinds: byResource(kinds, compactEveryS),
     burstFactor: writesAt(levels.highest) / writesAt(levels.usual) || 1,
   };
 }
 
 type Kinds = LoadObjects['kinds'];
+
+function keptOf(keptPerS: number, createsPerS: number): Pick<Kinds[number], 'isKept' | 'keptShare'> {
+  return { isKept: keptPerS > 0, ...(keptPerS > 0 && keptPerS < createsPerS && { keptShare: keptPerS / createsPerS }) };
+}
+
+/** `kinds` are by the names of the profile's objects. */
+function jobsOf({ pipelines, sources }: Profile, kinds: ReadonlyMap<string, Kinds[number]>): LoadObjects['jobs'] {
+  const partOf = (object: string): NonNullable<LoadObjects['jobs']>['parts'][number] => {
+    const { count, valueBytes, updatesPerS, createsPerS } = kinds.get(object)!;
+    const { object: finished, ...kept } = pipelines?.finished.find((one) => one.object === object) ?? {};
+    return { count, valueBytes, updatesPerS, createsPerS, ...(finished && { ...kept, isFinished: true }) };
+  };
+  if (pipelines !== undefined) {
+    const { jobs: atOnce, keptMs, isSizeAssumed, objects } = pipelines;
+    return { atOnce, keptS: keptMs / 1000, isSizeAssumed, parts: objects.map(partOf) };
+  }
+  const jobs = sources
+    .filter((one) => one.model === 'jobs' || one.model === 'pod')
+    .find(({ ownerObject }) => ownerObject);
+  const atOnce = jobs && kinds.get(jobs.object)!.count;
+  if (!atOnce) return undefined;
+  return {
+    atOnce,
+    parts: [jobs.object, jobs.ownerObject, jobs.eventObject].flatMap((name) => (name ? partOf(name) : [])),
+  };
+}
 
 /** A plan has one row for each resource, but the pods of jobs and those of the cluster beneath them are two kinds of objects. */
 function byResource(kinds: Kinds, compactEveryS: number): Kinds {
@@ -121,7 +167,10 @@ function byResource(kinds: Kinds, compactEveryS: number): Kinds {
       sizeSigma: sum(parts, (kind) => kind.sizeSigma * storedOf(kind)) / stored,
       updatesPerS: sum(parts, (kind) => kind.updatesPerS),
       createsPerS: sum(parts, (kind) => kind.createsPerS),
-      isKept: parts.some((kind) => kind.isKept),
+      ...keptOf(
+        sum(parts, (kind) => kind.createsPerS * (kind.keptShare ?? Number(kind.isKept))),
+        sum(parts, (kind) => kind.createsPerS),
+      ),
     };
   });
 }

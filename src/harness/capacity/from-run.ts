@@ -20,7 +20,7 @@ export function clusterOfRun(run: Run, objects: LoadObjects, compactEveryS = COM
       quotaBytes: (run.target.fill ?? run.target).isQuotaRaised ? undefined : settings.quotaBackendBytes,
     },
     settings,
-    ...(run.target.snapshot && { otherBytes: run.target.snapshot.sizeBytes }),
+    ...(run.target.snapshot && { otherBytes: run.target.snapshot.sizeBytes, leftOut: undefined }),
     ...(kind === 'endpoints' && { otherBytes: dbSizeStartBytes ?? 0 }),
     ...(kind !== 'bundled' && { logEntries: logEntriesOf(version, settings.snapshotCount) }),
     ...(isMeasured(walFsyncMs) && { syncMs: measured('time of a WAL sync', walFsyncMs.p50, 'this run', 1.3) }),

@@ -1,5 +1,6 @@
 /** Objects that the user knows better than any other source. */
 import { none, type Cluster } from './cluster.ts';
+import { readValue } from './estimate.ts';
 import { overheadOf } from './needs.ts';
 
 /** Objects of one kind whose number and size are known. */
@@ -24,8 +25,20 @@ export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): C
       count: () => count,
       updatesPerS: updatesPerS === undefined ? (usual?.updatesPerS ?? none) : () => updatesPerS,
       createsPerS: usual?.createsPerS ?? none,
+      keptShare: usual?.keptShare,
       pageFactor: alone.pages.value,
     });
   }
-  return { ...cluster, kinds: [...known.values()] };
+  const unwritten = given.filter(({ name, updatesPerS }) => {
+    const kind = known.get(name)!;
+    return updatesPerS === undefined && kind.updatesPerS(readValue) + kind.createsPerS(readValue) === 0;
+  });
+  const warning =
+    unwritten.length > 0 &&
+    `No writes are planned for ${unwritten.map(({ name }) => name).join(', ')}, but rewrites can fill etcd. Add the rate of all of them, as in --object ${unwritten[0]!.name}=COUNT:SIZE:10/s`;
+  return {
+    ...cluster,
+    kinds: [...known.values()],
+    warnings: [...(warning ? [warning] : []), ...(cluster.warnings ?? [])],
+  };
 }

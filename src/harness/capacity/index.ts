@@ -8,7 +8,7 @@ export { COMPACT_EVERY_S, EVENT_TTL_S, logEntriesOf, usualCluster, type Cluster 
 export { PODS_PER_NODE } from '../workload/index.ts';
 export { chosenIn, plannedSize, presentIn } from './chosen.ts';
 export type { Candidate } from './disks.ts';
-export type { Estimate, Offer, Plan } from './document.ts';
+export type { Contents, Estimate, Offer, Plan } from './document.ts';
 export type { Input } from './estimate.ts';
 export type { GivenObjects } from './given-objects.ts';
 export { GUIDE_SOURCE, USUAL_HORIZON } from './order.ts';
@@ -20,6 +20,7 @@ export { capacityFacts, clusterOfRun, quotaOfLoad } from './from-run.ts';
 export { apiserverRequests, observeApiserver } from './apiserver.ts';
 export { ADVISED_RETENTION, findStore } from './store.ts';
 export { watchWrites } from './watch-writes.ts';
-export { observeBackup, observeEtcd, presentDatabase } from './database.ts';
+export { observeEtcd, presentDatabase } from './database.ts';
+export { observeBackup } from './from-backup.ts';
 export { observedCluster, type Observed } from './observed.ts';
 export { objectsOf, observeProfile } from './from-profile.ts';

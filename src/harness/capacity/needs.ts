@@ -17,7 +17,8 @@ const STORED_EXTRA_BYTES = 19;
  * branches. Only a creation has no second branch.
  */
 const LOGGED_UPDATE = { extraBytes: 76, keys: 3 };
-const LOGGED_CREATION_AND_DELETION = { extraBytes: 130, keys: 5 };
+const LOGGED_CREATION = { extraBytes: 65, keys: 2 };
+const LOGGED_DELETION = { extraBytes: 65, keys: 3 };
 /** The log also gets a record of the Raft state for each sync. */
 const STATE_RECORD_BYTES = 40;
 
@@ -45,6 +46,12 @@ const DEVICE_WRITES_PER_SYNC = assumed(
 );
 const RESTORE_S_PER_GB = assumed('restore per GB', [2, 4, 10], 'reads and checks the file, besides writing it');
 const NETWORK_BYTES_PER_S = assumed('speed of the network', [60e6, 120e6, 1e9], 'etcd hardware guide: 1 GbE');
+/** Only the high end of an estimate takes it for objects. */
+const UNEXPLAINED_GROWS = assumed(
+  'what is not explained in the database',
+  [0, 0, 1],
+  'history and free pages, or objects',
+);
 /** Source: assumed; the syncs of new files, whatever their size. */
 const LEAST_MAINTENANCE_S = 0.1;
 
@@ -89,8 +96,8 @@ export function sizesOf({ kinds, compactEveryS }: Cluster, overhead: Overhead): 
     pagesOf(kind, read) *
     2 *
     compactEveryS *
-    ((kind.updatesPerS(read) + kind.createsPerS(read)) * storedBytes(kind, read) +
-      kind.createsPerS(read) * keyBytesOf(kind));
+    ((kind.updatesPerS(read) + deletesPerS(kind, read)) * storedBytes(kind, read, kind.writeFactor) +
+      deletesPerS(kind, read) * keyBytesOf(kind));
   const live: Quantity = (read) => sum(kinds, (kind) => liveOf(kind, read));
   const history: Quantity = (read) => sum(kinds, (kind) => historyOf(kind, read));
   return { liveOf, historyOf, live, history, database: (read) => (live(read) + history(read)) * read(overhead.file) };
@@ -99,13 +106,23 @@ export function sizesOf({ kinds, compactEveryS }: Cluster, overhead: Overhead): 
 /** The file. It never shrinks, so it is at least the present one. */
 export function databaseOf(cluster: Cluster, overhead: Overhead): Quantity {
   const { database } = sizesOf(cluster, overhead);
-  const { sizeFactor = () => 1, otherBytes = 0, present } = cluster;
-  return (read) => Math.max(present?.fileBytes ?? 0, sizeFactor(read) * database(read) + otherBytes);
+  const { sizeFactor = () => 1, otherBytes = 0, unexplained, present } = cluster;
+  const moreBytes = unexplained ? unexplained.bytes * Math.max(0, unexplained.factor - 1) : 0;
+  const other: Quantity = (read) => otherBytes + moreBytes * read(UNEXPLAINED_GROWS);
+  return (read) => Math.max(present?.fileBytes ?? 0, sizeFactor(read) * database(read) + other(read));
+}
+
+/** What a member writes to its log. */
+export function logOf({ kinds, syncMs = SYNC_MS }: Cluster): Record<'writes' | 'syncs' | 'bytes', Quantity> {
+  const writes: Quantity = (read) => writeRate(kinds, read);
+  const syncs: Quantity = (read) => read(SYNC_ERROR) * syncsPerS(writes(read), read(syncMs) / 1000);
+  const bytes: Quantity = (read) => read(LOG_ERROR) * (loggedBytesPerS(kinds, read) + STATE_RECORD_BYTES * syncs(read));
+  return { writes, syncs, bytes };
 }
 
 /** The overhead takes long to compute, so it can be given. The times of maintenance are for a disk that writes `diskBytesPerS`. */
 export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBytesPerS = Infinity): Needs {
-  const { kinds, members, compactEveryS, logEntries = LOG_ENTRIES, syncMs = SYNC_MS, sizeFactor = () => 1 } = cluster;
+  const { kinds, members, compactEveryS, logEntries = LOG_ENTRIES, sizeFactor = () => 1 } = cluster;
   const { liveOf, historyOf, live, history } = sizesOf(cluster, overhead);
   const database = databaseOf(cluster, overhead);
   const inUse: Quantity = (read) => database(read) / read(overhead.file);
@@ -118,8 +135,7 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
     Math.max(sizeFactor(read), areMeasured ? Math.min(1, content(read) / Math.max(1, live(read))) : 0);
   const historyBytes = estimate((read) => Math.max(0, content(read) - liveFactor(read) * live(read)));
   const correction = { live: liveFactor(readValue), history: historyBytes.value / (history(readValue) || 1) };
-  const writes = (read: Read): number => writeRate(kinds, read);
-  const syncs = (read: Read): number => read(SYNC_ERROR) * syncsPerS(writes(read), read(syncMs) / 1000);
+  const { writes, syncs, bytes: walBytes } = logOf(cluster);
   const commits = (read: Read): number => Math.min(BACKEND_COMMITS_PER_S, writes(read));
   const logged = (read: Read): number => loggedBytesPerS(kinds, read);
   const mix = cluster.mix?.concat(kinds.filter(({ pageFactor }) => pageFactor !== undefined)) ?? kinds;
@@ -137,7 +153,7 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
     memoryBytes: estimate(memory),
     writesPerS: estimate(writes),
     walSyncsPerS: estimate(syncs),
-    walBytesPerS: estimate((read) => read(LOG_ERROR) * (logged(read) + STATE_RECORD_BYTES * syncs(read))),
+    walBytesPerS: estimate(walBytes),
     networkBytesPerS: estimate((read) => (members - 1) * logged(read)),
     diskBytesPerS: estimate((read) => {
       const changedPages = PAGES_PER_COMMIT * commits(read);
@@ -152,7 +168,7 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
       name: kind.name,
       count: kind.count(readValue),
       valueBytes: kind.valueBytes(readValue),
-      writesPerS: kind.updatesPerS(readValue) + 2 * kind.createsPerS(readValue),
+      writesPerS: writeRate([kind], readValue),
       liveBytes: correction.live * liveOf(kind, readValue),
       historyBytes: correction.history * historyOf(kind, readValue),
     })),
@@ -160,26 +176,34 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
 }
 
 function writeRate(kinds: readonly ObjectKind[], read: Read): number {
-  return sum(kinds, (kind) => kind.updatesPerS(read) + 2 * kind.createsPerS(read));
+  return sum(kinds, (kind) => kind.updatesPerS(read) + kind.createsPerS(read) + deletesPerS(kind, read));
+}
+
+function deletesPerS({ createsPerS, keptShare = 0 }: ObjectKind, read: Read): number {
+  return (1 - keptShare) * createsPerS(read);
 }
 
 function loggedBytesPerS(kinds: readonly ObjectKind[], read: Read): number {
-  const of = (kind: ObjectKind): number =>
-    kind.updatesPerS(read) * loggedBytes(kind, LOGGED_UPDATE, read) +
-    kind.createsPerS(read) * loggedBytes(kind, LOGGED_CREATION_AND_DELETION, read);
-  return sum(kinds, (kind) => of(kind));
+  return sum(kinds, (kind) => {
+    const valueBytes = (kind.writeFactor ?? 1) * kind.valueBytes(read);
+    return (
+      kind.updatesPerS(read) * (valueBytes + besideValue(kind, LOGGED_UPDATE)) +
+      kind.createsPerS(read) * (valueBytes + besideValue(kind, LOGGED_CREATION)) +
+      deletesPerS(kind, read) * besideValue(kind, LOGGED_DELETION)
+    );
+  });
 }
 
 function keyBytesOf({ keyBytes = KEY_BYTES }: ObjectKind): number {
   return keyBytes;
 }
 
-function loggedBytes(kind: ObjectKind, { extraBytes, keys }: typeof LOGGED_UPDATE, read: Read): number {
-  return kind.valueBytes(read) + extraBytes + keys * keyBytesOf(kind);
+function besideValue(kind: ObjectKind, { extraBytes, keys }: typeof LOGGED_UPDATE): number {
+  return extraBytes + keys * keyBytesOf(kind);
 }
 
-function storedBytes(kind: ObjectKind, read: Read): number {
-  return kind.valueBytes(read) + keyBytesOf(kind) + STORED_EXTRA_BYTES;
+function storedBytes(kind: ObjectKind, read: Read, factor = 1): number {
+  return factor * kind.valueBytes(read) + keyBytesOf(kind) + STORED_EXTRA_BYTES;
 }
 
 /** One size of a lognormal distribution with the mean of the kind. */

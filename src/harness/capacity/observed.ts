@@ -17,15 +17,21 @@ export interface ObservedKind {
   readonly count: number;
   /** Undefined if it was not observed. */
   readonly valueBytes?: number | undefined;
+  /** The mean of the values that were written. */
+  readonly writeBytes?: number | undefined;
   readonly sizeSigma?: number;
   /** The lengths of some values. */
   readonly lengths?: readonly number[];
   /** Undefined if they were not observed. */
   readonly updatesPerS: number | undefined;
   readonly createsPerS: number | undefined;
+  readonly keptShare?: number | undefined;
 }
 
-export interface Observed extends Pick<Cluster, 'present' | 'burstFactor' | 'warnings' | 'inputs'> {
+export interface Observed extends Pick<
+  Cluster,
+  'present' | 'burstFactor' | 'warnings' | 'inputs' | 'contents' | 'jobs' | 'leftOut'
+> {
   /** By default `measured`. */
   readonly origin?: Origin;
   readonly kinds: readonly ObservedKind[];
@@ -105,8 +111,11 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     warnings: [...warnings, ...rateWarnings],
     hasKubernetes: observed.retention === undefined,
     inputs,
+    contents: observed.contents,
+    jobs: observed.jobs,
+    leftOut: observed.leftOut,
     kinds: kinds.map((kind): ObjectKind => {
-      const { name, count, sizeSigma, updatesPerS, createsPerS } = kind;
+      const { name, count, sizeSigma, writeBytes, updatesPerS, createsPerS, keptShare } = kind;
       const bytes = sizeOf(kind, observed);
       const isVaried = largest.has(kind);
       const known = usual.find((one) => one.name === name);
@@ -116,6 +125,8 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
         count: () => count,
         valueBytes: (read) => (isVaried ? read(bytes) : bytes.value),
         sizeSigma,
+        keptShare,
+        writeFactor: writeBytes && writeBytes / bytes.value,
         updatesPerS: times(updatesPerS, known?.updatesPerS),
         createsPerS: times(createsPerS, known?.createsPerS),
       };
@@ -133,7 +144,10 @@ function withMoreLeases(leases: ObjectKind, more: number): ObjectKind {
   };
 }
 
-function sizeOf({ name, valueBytes }: ObservedKind, { source, sizeSpread, origin = 'measured' }: Observed): Figure {
+function sizeOf(
+  { name, writeBytes, valueBytes = writeBytes }: ObservedKind,
+  { source, sizeSpread, origin = 'measured' }: Observed,
+): Figure {
   const what = `size of ${name}`;
   if (valueBytes !== undefined && valueBytes > 0) return { ...measured(what, valueBytes, source, sizeSpread), origin };
   return assumed(what, USUAL_BYTES[name] ?? OTHER_BYTES, 'usual size');

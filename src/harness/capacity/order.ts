@@ -2,15 +2,28 @@
 import { providerOf, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS, quotaFor } from '../judge/index.ts';
 import { cpusFor, machineOf, memoryBytesFor } from '../judge/plan/machine.ts';
-import { bestOf, type DiskLoad, diskNeed, grownLoad, lacksOf, MOST_SAVED_S, mostGrowth } from '../judge/plan/index.ts';
+import {
+  bestOf,
+  type DiskLoad,
+  diskNeed,
+  grownLoad,
+  isBeyond,
+  lacksOf,
+  MOST_DATABASE_BYTES,
+  MOST_SAVED_S,
+  mostGrowth,
+  nearestLimit,
+  type SizeLimit,
+} from '../judge/plan/index.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
+import { BEYOND_LIMITS } from '../report/wording/disk-models.ts';
 import { formatShare } from '../results/run/index.ts';
-import { logEntriesOf, type Cluster } from './cluster.ts';
+import { LOG_ENTRIES, logEntriesOf, scaled, type Cluster } from './cluster.ts';
 import { type Candidate, isVolume, offerOf, raised, type Sized, sizedFor } from './disks.ts';
-import { times } from './estimate.ts';
-import { needsOf, type Overhead } from './needs.ts';
+import { estimate, readValue, times } from './estimate.ts';
+import { databaseOf, logOf, needsOf, type Overhead } from './needs.ts';
 import { stepsOf } from './steps.ts';
-import type { ClusterNeeds, Estimate } from './document.ts';
+import type { ClusterNeeds, Estimate, Offer } from './document.ts';
 
 export const USUAL_HORIZON = { months: 24, growthPerMonth: 0.02 };
 /** The least that is planned for, because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
@@ -31,7 +44,7 @@ const GUIDE_REQUESTS_PER_S = [200, 1000, 10_000];
 
 const GIB = 2 ** 30;
 const YEAR_S = 365.25 * 86_400;
-const { quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
+const { quotaFullShare } = DEFAULT_THRESHOLDS;
 
 interface OrderOptions {
   /** How many times larger the cluster is at the end of the plan. */
@@ -56,11 +69,11 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
     quotaBytes: quotaRange(times(uses.databaseBytes, factor), cluster).value,
   });
   const load = loadAt(growth);
-  const demand = { today, load, members: cluster.members, prices };
+  const demand = { resizedLoad: resizedLoads(cluster, overhead, today), load, members: cluster.members, prices };
   const hasPresent = disks.length === 1 && isVolume(disks[0]!);
   const volumes = disks.map((disk) => sizedFor(disk, load, hasPresent));
   const present = hasPresent ? presentOf(volumes[0]!, loadAt, load) : undefined;
-  if (present?.lacks.length) volumes.push(...[raised(volumes[0]!, load) ?? []].flat());
+  if (present?.lacks.some(({ isAssumed }) => !isAssumed)) volumes.push(...[raised(volumes[0]!, load) ?? []].flat());
   const offers = volumes.map((disk) => offerOf(disk, demand));
   const [chosen, ...tied] = bestOf(offers);
   const volume = chosen ? volumes[offers.indexOf(chosen)] : hasPresent ? volumes[0] : undefined;
@@ -69,8 +82,10 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
   const listBytes = growth * Math.max(...uses.kinds.map(({ count, valueBytes }) => count * valueBytes));
   // The log in memory has a fixed number of entries, so it does not grow with the cluster.
   const growingBytes = needsOf({ ...cluster, logEntries: 0 }, overhead).memoryBytes.value;
-  const usedBytes = uses.memoryBytes.value + (growth - 1) * growingBytes;
-  const machineMemoryBytes = memoryBytesFor(usedBytes, databaseBytes.value, listBytes);
+  const memoryFor = ({ memoryBytes }: typeof uses): number =>
+    memoryBytesFor(memoryBytes.value + (growth - 1) * growingBytes, databaseBytes.value, listBytes);
+  const machineMemoryBytes = memoryFor(uses);
+  const newerMemoryBytes = memoryFor(needsOf({ ...cluster, logEntries: LOG_ENTRIES }, overhead));
   const cpus = cpusFor(need.burstWritesPerS, listBytes);
   // Each sync writes the last page of the WAL again.
   const writtenBytesPerYear = growth * (uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES) * YEAR_S;
@@ -80,6 +95,9 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
   // What a volume must do within milliseconds, a machine need not sustain.
   const { iops, mibPerS } = diskNeed(load, MOST_SAVED_S);
   const machine = { iops, mibPerS, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
+  const limit = limitOf(cluster, uses.databaseBytes);
+  const volumeLimit =
+    disks.length === 1 ? volumeLimitOf(volumes[0]!, cluster, overhead, demand.resizedLoad) : undefined;
   const now = diskNeed(loadAt(1), volume?.savedS);
   return {
     nodes: cluster.nodes,
@@ -88,7 +106,7 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
     quotaBytes,
     diskSizeBytes: sizeBytes,
     machineMemoryBytes,
-    disks: offers,
+    disks: isBeyond(limit, growth) ? offers.map(withoutPass) : offers,
     order: {
       ...need,
       cpus: cpus.recommended,
@@ -97,6 +115,8 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
       today: { sizeBytes: now.sizeBytes, iops: now.iops, mibPerS: now.mibPerS },
       sustained: { iops, mibPerS },
       ...(present && { present }),
+      ...(volumeLimit && { volumeLimit }),
+      ...(newerMemoryBytes < machineMemoryBytes && { newerMemoryBytes }),
       ...stepsOf(volume, demand),
       tiedWith: tied.map(({ name }) => name),
       writtenBytesPerYear,
@@ -128,12 +148,64 @@ function presentOf(
   load: DiskLoad,
 ): NonNullable<ClusterNeeds['order']['present']> {
   // A size that the name leaves open is the recommended one.
-  const sizeBytes = (disk.given?.sizeGiB ?? Infinity) * GIB;
+  const sizeBytes = disk.sized.sizeGiB * GIB;
+  const lacks = lacksOf(disk, load, sizeBytes);
+  // An assumption sets no date by which a volume must be changed.
+  const mustChange = lacks.some(({ isAssumed }) => !isAssumed);
   return {
     isSizeKnown: (disk.given?.sizeGiB ?? disk.volume?.sizeBytes) !== undefined,
-    lacks: lacksOf(disk, load, sizeBytes),
-    growthFactor: mostGrowth((factor) => lacksOf(disk, loadAt(factor), sizeBytes).length === 0),
+    lacks,
+    growthFactor: mostGrowth((factor) =>
+      lacksOf(disk, loadAt(factor), sizeBytes).every(({ isAssumed }) => isAssumed && mustChange),
+    ),
   };
+}
+
+/** The "nodes" of another program are not those of Kubernetes. */
+export function limitOf({ nodes, pods, hasKubernetes = true }: Cluster, { value: databaseBytes }: Estimate): SizeLimit {
+  return nearestLimit(hasKubernetes ? { nodes, pods, databaseBytes } : { nodes: 0, pods: 0, databaseBytes });
+}
+
+function withoutPass(offer: Offer): Offer {
+  return offer.verdict === 'pass' ? { ...offer, verdict: 'inconclusive', text: BEYOND_LIMITS } : offer;
+}
+
+/** Only the quota stays that of today. The disks of a plan ask for the same sizes. */
+function resizedLoads(cluster: Cluster, overhead: Overhead, today: DiskLoad): (factor: number) => DiskLoad {
+  const known = new Map<number, DiskLoad>();
+  const loadAt = (factor: number): DiskLoad => {
+    const other = scaled(cluster, factor);
+    const { writes, bytes } = logOf(other);
+    const databaseBytes = databaseOf(other, overhead)(readValue);
+    return { ...today, writesPerS: writes(readValue), walBytesPerS: bytes(readValue), pods: other.pods, databaseBytes };
+  };
+  return (factor) => known.get(factor) ?? known.set(factor, loadAt(factor)).get(factor)!;
+}
+
+/** A size that the name leaves open is no limit. It searches among numbers of nodes, so that every start tries the same clusters. */
+function volumeLimitOf(
+  disk: Sized,
+  cluster: Cluster,
+  overhead: Overhead,
+  resizedLoad: (factor: number) => DiskLoad,
+): ClusterNeeds['order']['volumeLimit'] {
+  const unit = cluster.nodes || 1;
+  const lacksAt = (size: number): ReturnType<typeof lacksOf> => {
+    const quota = quotaRange(estimate(databaseOf(scaled(cluster, size / unit), overhead)), cluster);
+    return lacksOf(
+      disk,
+      { ...resizedLoad(size / unit), quotaBytes: quota.value },
+      (disk.given?.sizeGiB ?? Infinity) * GIB,
+    );
+  };
+  let first: ReturnType<typeof lacksOf>[number] | undefined;
+  // The search ends between the last size that is carried and the last that is not.
+  const most = mostGrowth((size) => {
+    const [lack] = lacksAt(size);
+    first = lack ?? first;
+    return lack === undefined;
+  });
+  return most === null ? undefined : { resource: first!.resource, growthFactor: most / unit };
 }
 
 function guideFor(writesPerS: number, nodes: number): (typeof GUIDE)[number] {
@@ -142,7 +214,7 @@ function guideFor(writesPerS: number, nodes: number): (typeof GUIDE)[number] {
 
 /** A quota costs nothing until it is used, so it covers the high end of the estimate, as far as etcd's recommended maximum does. */
 export function bytesUnderQuota({ value, high }: Estimate): number {
-  return Math.max(value, Math.min(high, quotaMax.value * quotaFullShare.value - 1));
+  return Math.max(value, Math.min(high, MOST_DATABASE_BYTES - 1));
 }
 
 function quotaRange(database: Estimate, { present }: Cluster): Estimate {

@@ -3,18 +3,20 @@ import { UsageError } from '../../common/base/errors.ts';
 import { providerOf, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS, plannedTimeouts } from '../judge/index.ts';
 import { pasteText, type SettingFormat } from '../report/wording/settings-text.ts';
-import type { DiskLoad } from '../judge/plan/index.ts';
-import { formatBytes, formatMs, formatNumber, formatShare } from '../results/run/index.ts';
+import { type DiskLoad, isBeyond, MOST_DATABASE_BYTES } from '../judge/plan/index.ts';
+import { formatBytes, formatMs, formatNumber } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertPlannable } from './bounds.ts';
 import { chosenIn, presentIn } from './chosen.ts';
 import { EVENT_TTL_S, resized, usualCluster, type Cluster } from './cluster.ts';
 import type { Candidate } from './disks.ts';
-import { estimate, times, type Input } from './estimate.ts';
+import { times, type Input } from './estimate.ts';
 import { withObjects, type GivenObjects } from './given-objects.ts';
+import { carriedSize, curveOf, sizeAt } from './horizon.ts';
+import { jobsFit } from './jobs-fit.ts';
 import { withMeasuredSize } from './measured-size.ts';
-import { databaseOf, needsOf, type Overhead, overheadOf } from './needs.ts';
-import { diskLoadOf, orderFor, USUAL_BURST_FACTOR, USUAL_HORIZON } from './order.ts';
+import { needsOf, type Overhead, overheadOf } from './needs.ts';
+import { diskLoadOf, limitOf, orderFor, USUAL_BURST_FACTOR, USUAL_HORIZON } from './order.ts';
 import { remediesFor } from './remedies.ts';
 import type { ClusterNeeds, Estimate, KindNeeds, Needs, Plan } from './document.ts';
 
@@ -41,8 +43,7 @@ export interface PlanOptions {
 
 type Dates = Plan['quotaReached'];
 
-const { quotaMax, quotaFullShare, rttAcrossZones } = DEFAULT_THRESHOLDS;
-const CURVE_POINTS = 24;
+const { quotaFullShare, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
 export function makePlan(options: PlanOptions): Plan {
   assertPlannable(options);
@@ -67,9 +68,13 @@ export function makePlan(options: PlanOptions): Plan {
   const reaches = (share: number): Dates =>
     datesOf(then.databaseBytes, share * then.quotaBytes.value, growthPerMonth, nowMs);
   const { currency, region, asOf, sources } = prices;
-  const growth = growthUntil(planned, overhead, quotaMax.value * quotaFullShare.value);
-  const most = smallestLimit(growth, proven(provenLoad, now, then), then);
-  const shown = Math.max(growth.value * 1.25, 1.1, (1.1 * cluster.nodes) / Math.max(1, planned.nodes));
+  const dayOf = (factor: number): string | null => dayOfGrowth(factor, growthPerMonth, nowMs);
+  const limit = limitOf(planned, then.databaseBytes);
+  const untilLimit = limit.needed / limit.measured;
+  // The plan keeps a quota below etcd's largest only while the high end of the estimate stays under its alert.
+  const alertBytes = quotaFullShare.value * then.quotaBytes.value;
+  const untilQuota = alertBytes < MOST_DATABASE_BYTES ? alertBytes / then.databaseBytes.high : Infinity;
+  const fit = jobsFit(cluster, overheadNow, then.quotaBytes.value);
   return {
     schemaVersion: 1,
     kind: 'plan',
@@ -88,17 +93,23 @@ export function makePlan(options: PlanOptions): Plan {
     quotaReached: reaches(1),
     alertReached: reaches(quotaFullShare.value),
     ...(then.order.present && {
-      enoughUntil: dayOfGrowth(then.order.present.growthFactor ?? Infinity, growthPerMonth, nowMs),
+      enoughUntil: dayOf(Math.min(then.order.present.growthFactor ?? Infinity, untilQuota, untilLimit)),
     }),
+    ...(isBeyond(limit, ordering.growth) && {
+      beyond: { figure: limit.id, most: limit.needed, day: dayOf(untilLimit)! },
+    }),
+    ...(cluster.leftOut && { leftOut: cluster.leftOut }),
+    ...(cluster.contents && { contents: cluster.contents }),
+    ...(fit && { jobsFit: fit }),
     settings: settingsOf(cluster, then, options.peerRttMs ?? rttAcrossZones.value),
     prices: { currency, region, asOf, sources },
     inputs: inputsOf(options),
-    warnings: [...(cluster.warnings ?? []), ...tooLarge(then, growthPerMonth)],
+    warnings: cluster.warnings ?? [],
     growthPerMonth,
-    carries: { nodes: times(most.growth, planned.nodes), pods: times(most.growth, planned.pods), limit: most.limit },
+    carries: carriedSize(planned, overhead, then, proven(provenLoad, now, then)),
     largest: largestOf(then),
     remedies: remediesFor(planned, overhead, largestOf(then).name),
-    curve: curveOf(planned, overhead, shown),
+    curve: curveOf(planned, overhead, cluster.nodes / Math.max(1, planned.nodes)),
     ...(target === undefined ? {} : { target: then }),
   };
 }
@@ -120,8 +131,8 @@ function proven(load: PlanOptions['provenLoad'], now: Needs, then: Needs): PlanO
 /** Given objects explain a measured file as far as they can. What is beyond the file is still to come, so it is not scaled down. */
 function completed(cluster: Cluster, objects: readonly GivenObjects[], overhead: Overhead): Cluster {
   const whole = withObjects(cluster, objects);
-  const isBeyond = objects.length > 0 && sizeAt(whole, overhead, 1).value > (cluster.measured?.fileBytes ?? 0);
-  return isBeyond ? whole : withMeasuredSize(whole, overhead);
+  const isMore = objects.length > 0 && sizeAt(whole, overhead, 1).value > (cluster.measured?.fileBytes ?? 0);
+  return isMore ? whole : withMeasuredSize(whole, overhead);
 }
 
 function inputsOf({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] {
@@ -151,14 +162,6 @@ function inputsOf({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] {
   ];
 }
 
-function tooLarge({ order: { databaseBytes }, ...today }: ClusterNeeds, growthPerMonth: number): string[] {
-  if (databaseBytes.value < quotaMax.value * quotaFullShare.value) return [];
-  const grows = databaseBytes.value > today.databaseBytes.value;
-  return [
-    `${grows ? `With ${formatShare(growthPerMonth)} growth a month the` : 'The'} database reaches ${formatBytes(databaseBytes.value)}, too much for the quota of ${formatBytes(quotaMax.value)} that etcd recommends as the maximum: make it smaller, or split the cluster.`,
-  ];
-}
-
 /** In a cluster that exists, a value is only pasted if the present one is known. */
 function settingsOf({ present, settings = {} }: Cluster, needs: ClusterNeeds, rttMs: number): Plan['settings'] {
   const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, chosenIn(needs)?.longestSyncMs ?? 0, settings);
@@ -183,58 +186,6 @@ export function usualDatabaseBytes({ nodes, pods, members, compactEveryS }: Clus
 /** The timeouts and the quota of the plan, ready to paste. */
 export function planSettingsText({ settings }: Plan, format: SettingFormat): string {
   return pasteText(settings, format);
-}
-
-const KUBERNETES_MOST = {
-  nodes: 5000,
-  pods: 150_000,
-  source: 'Kubernetes documentation, "Considerations for large clusters"',
-};
-
-type Limit = { readonly growth: Estimate; readonly limit: Plan['carries']['limit'] };
-
-/** What ends the growth first. A disk counts only if the plan is for this one. */
-function smallestLimit(
-  database: Estimate,
-  provenLoad: PlanOptions['provenLoad'],
-  { disks, order, nodes, pods }: ClusterNeeds,
-): Limit {
-  const limits: Limit[] = [{ growth: database, limit: 'database' }];
-  const supported = Math.min(KUBERNETES_MOST.nodes / nodes, KUBERNETES_MOST.pods / pods);
-  if (supported >= 1 && nodes > 0) {
-    const because = [KUBERNETES_MOST.source];
-    limits.push({
-      growth: { value: supported, low: Math.min(supported, database.low), high: supported, because },
-      limit: 'kubernetes',
-    });
-  }
-  if (provenLoad !== undefined) {
-    const [low, high] = provenLoad;
-    const because = ['The highest rate that met the latency objective of the run'];
-    limits.push({ growth: { value: Math.sqrt(low * high), low, high, because }, limit: 'load' });
-  }
-  const [disk, other] = disks;
-  if (disk !== undefined && (order.present !== undefined || other === undefined) && disk.growthFactor !== null) {
-    const value = disk.growthFactor;
-    limits.push({ growth: { value, low: value / 1.5, high: value * 1.5, because: [disk.text] }, limit: 'disk' });
-  }
-  return limits.reduce((least, one) => (one.growth.value < least.growth.value ? one : least));
-}
-
-function sizeAt(cluster: Cluster, overhead: Overhead, factor: number): Estimate {
-  return estimate(
-    databaseOf(resized({ ...cluster, present: undefined }, factor * cluster.nodes, factor * cluster.pods), overhead),
-  );
-}
-
-/** How many times larger the cluster can be until its database has this size. */
-function growthUntil(cluster: Cluster, overhead: Overhead, bytes: number): Estimate {
-  // The size is nearly linear, so one step of the secant method is exact enough.
-  const one = sizeAt(cluster, overhead, 1);
-  const two = sizeAt(cluster, overhead, 2);
-  const factorFor = (end: 'value' | 'low' | 'high'): number =>
-    Math.max(0, 1 + (bytes - one[end]) / Math.max(1, two[end] - one[end]));
-  return { value: factorFor('value'), low: factorFor('high'), high: factorFor('low'), because: one.because };
 }
 
 const MONTH_MS = (365.25 / 12) * 86_400_000;
@@ -265,14 +216,4 @@ function largestOf({ kinds }: Needs): Plan['largest'] {
   const all = sum(kinds, (kind) => bytesOf(kind));
   const [first] = kinds.toSorted((a, b) => bytesOf(b) - bytesOf(a));
   return { ...first!, share: bytesOf(first!) / Math.max(1, all) };
-}
-
-function curveOf(cluster: Cluster, overhead: Overhead, most: number): Plan['curve'] {
-  return Array.from({ length: CURVE_POINTS + 1 }, (_, i) => {
-    const factor = (most * i) / CURVE_POINTS;
-    const nodes = factor * cluster.nodes;
-    const pods = factor * cluster.pods;
-    const { low, value, high } = sizeAt(cluster, overhead, factor);
-    return { nodes: Math.round(nodes), pods: Math.round(pods), lowBytes: low, bytes: value, highBytes: high };
-  });
 }

@@ -1,12 +1,11 @@
 /** What makes a database smaller. */
+import { isWorthSaving } from '../judge/plan/index.ts';
 import { formatSeconds } from '../results/run/index.ts';
 import { EVENT_TTL_S, none, type Cluster, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { databaseOf, type Overhead } from './needs.ts';
 import type { Plan } from './document.ts';
 
-/** A remedy that saves less than this share of the database, or so few bytes, is not worth a sentence. */
-const LEAST_SAVING = { share: 0.05, bytes: 20e6 };
 /** Assumed: events must last until somebody looks, and a paged list must end before its revision is compacted. */
 const SHORTEST = { eventTtlS: 900, compactEveryS: 60 };
 
@@ -49,7 +48,7 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
   return candidates
     .filter(({ isForAnyEtcd }) => cluster.hasKubernetes !== false || isForAnyEtcd)
     .map(({ text, after }) => ({ text, savesBytes: before - bytesOf(after) }))
-    .filter(({ savesBytes }) => savesBytes > Math.max(LEAST_SAVING.bytes, LEAST_SAVING.share * before));
+    .filter(({ savesBytes }) => isWorthSaving(savesBytes, before));
 }
 
 /** No source tells the flag, but few events for their rate show that it is below the default. */

@@ -27,9 +27,25 @@ export const NO_KEYS =
 
 /** The kind of the object with this key, without anything else from the key. */
 export function kindOfKey(key: ByteString, keyPrefix: string): string {
-  const root = objectRoots(keyPrefix).find((one) => key.startsWith(one));
+  return placeOfKey(key, { root: keyPrefix, isKubernetes: false }).kind;
+}
+
+export interface Place {
+  readonly kind: string;
+  readonly namespace?: string;
+  readonly name?: string;
+}
+
+/** Only objects of Kubernetes have a name: the keys of another program can be secrets. */
+export function placeOfKey(key: ByteString, store: Pick<Store, 'root' | 'isKubernetes'>): Place {
+  const root = objectRoots(store.root).find((one) => key.startsWith(one));
   const path = root && kindPrefix(key, root)?.slice(root.length, -1);
-  return path ? resourceOfPath(path) : OTHER_KIND;
+  if (!path) return { kind: OTHER_KIND };
+  const kind = resourceOfPath(path);
+  if (!store.isKubernetes) return { kind };
+  const rest = key.slice(root.length + path.length + 1);
+  const slash = rest.indexOf('/');
+  return slash === -1 ? { kind, name: rest } : { kind, namespace: rest.slice(0, slash), name: rest.slice(slash + 1) };
 }
 
 /** `/service/` of `/service/pg/leader`; empty if the key has no directory. */
@@ -69,9 +85,9 @@ export async function findStore(control: Ranges, given?: string): Promise<Store>
   return { root, isKubernetes: false, kinds: hasKinds ? kinds : [{ name: OTHER_KIND, prefix: root, count }] };
 }
 
-/** The name under which the store counts this key. */
-export function kindIn({ root, kinds }: Store, key: ByteString): string {
-  return kinds[0]!.prefix === root ? OTHER_KIND : kindOfKey(key, root);
+/** The directory whose subdirectories are the kinds; empty if the keys have none. */
+export function rootOfKinds({ root, kinds }: Store): ByteString {
+  return kinds[0]!.prefix === root ? '' : root;
 }
 
 /** The revision up to which the history is gone; 0 if it was never compacted. */

@@ -1,16 +1,18 @@
-/** The writes to a running etcd, as a watch shows them. Only their kinds and lengths are passed on. */
-import { EventType } from '../../common/api/index.ts';
+/** The writes to a running etcd, as a watch shows them. */
+import { EventType, type KeyValue } from '../../common/api/index.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
 import { objectRoots } from '../cluster/key-prefix.ts';
-import { kindIn, rangeBelow, type Store } from './store.ts';
+import { kindOfKey, rangeBelow, rootOfKinds, type Store } from './store.ts';
 
 interface Write {
   readonly kind: string;
   readonly change: 'create' | 'update' | 'delete';
   readonly valueBytes: number;
   readonly hasLease: boolean;
+  /** Its value must reach no output. */
+  readonly kv: KeyValue;
 }
 
 export async function* watchWrites(
@@ -29,7 +31,8 @@ export async function* watchWrites(
       for (const { type, kv } of events) {
         if (kv === undefined) continue;
         const change = type === EventType.DELETE ? 'delete' : kv.version === 1 ? 'create' : 'update';
-        yield { kind: kindIn(store, kv.key), change, valueBytes: kv.value.length, hasLease: kv.lease !== 0n };
+        const kind = kindOfKey(kv.key, rootOfKinds(store));
+        yield { kind, change, valueBytes: kv.value.length, hasLease: kv.lease !== 0n, kv };
       }
     }
   } finally {

@@ -43,7 +43,7 @@ export function watchCost({ kinds }: Observed): number {
 export async function learnProfile(options: LearnOptions): Promise<object> {
   const { control, clock, signal, durationS, apiserver, rangesServed, onSecond } = options;
   const store = await findStore(control, options.keyPrefix);
-  const observed = await observeEtcd(control, clock, PLACES, store);
+  const observed = await observeEtcd(control, clock, { places: PLACES, store });
   observed.warnings?.forEach(options.onWarning);
   options.onCost(watchCost(observed));
   const learner = new Learner(options.random);

@@ -1,5 +1,5 @@
 /** What a script reads first in a result: its answer in words, and a code for what decided it. */
-import { plannedSize } from '../capacity/index.ts';
+import { type Plan, plannedSize } from '../capacity/index.ts';
 import { loadReasons } from '../judge/index.ts';
 import { assessmentDecision } from './wording/run/result.ts';
 import { type Probe, type Run, worstFirst } from '../results/run/index.ts';
@@ -42,7 +42,7 @@ function reasonOf(result: Result): string {
         'not-measured'
       );
     case 'plan':
-      return plannedSize(result).order.disk === null ? 'no-disk' : 'probe-first';
+      return planReason(result);
     case 'diagnosis':
       return result.cause;
     case 'comparison':
@@ -52,6 +52,13 @@ function reasonOf(result: Result): string {
     case 'backup':
       return result.verdict === 'fail' ? 'bad-backup' : 'not-checked';
   }
+}
+
+function planReason(plan: Plan): string {
+  const { disk, present } = plannedSize(plan).order;
+  if (disk === null) return 'no-disk';
+  if (plan.beyond !== undefined) return 'beyond-limits';
+  return present?.lacks.some(({ isAssumed }) => !isAssumed) ? 'raise-disk' : 'probe-first';
 }
 
 function probeReason({ warnings, decidedBy = 'wal-fsync' }: Probe): string {

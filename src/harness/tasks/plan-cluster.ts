@@ -137,6 +137,7 @@ function assumedCluster(
       ...usualCluster({ nodes, pods: pods ?? PODS_PER_NODE * nodes, podsPerS: churn, eventTtlS: eventTtl }),
       members: DEFAULT_MEMBERS,
       compactEveryS: compactionInterval,
+      leftOut: 'operators',
       inputs: [
         { name: 'number of nodes', origin: 'given' },
         { name: 'number of pods', origin: pods === undefined ? 'assumed' : 'given' },
@@ -154,8 +155,6 @@ function onlyObjects({ object, compactionInterval }: PlanArguments): Described {
   const everyS = compactionInterval ?? retentionS;
   const warnings = [
     'This etcd holds only the given objects. For a Kubernetes cluster, add --nodes.',
-    kinds.every(({ updatesPerS }) => updatesPerS === 0) &&
-      'No writes are planned: add them, as in --object routes=5000:2kB:10/min.',
     compactionInterval === undefined && `The plan holds only with ${flag}, or name yours with --compaction-interval.`,
   ].filter((text) => text !== false);
   const source = 'The given objects';
@@ -167,10 +166,10 @@ function onlyObjects({ object, compactionInterval }: PlanArguments): Described {
 type Seen = Observed & { readonly members?: number; readonly version?: string | undefined };
 
 async function observe(args: PlanArguments, { clock, env, progress, signal }: TaskContext): Promise<Seen | undefined> {
-  const { apiserver, snapshot, context } = args;
+  const { apiserver, snapshot, context, compactionInterval: compactEveryS } = args;
   if (apiserver !== undefined) return observeApiserver(apiserver, clock.wallMs(), { context, signal });
   if (snapshot !== undefined) {
-    return withUnpacked(snapshot, (path) => observeFile(path, connectionSettings(args, {}).keyPrefix), {
+    return withUnpacked(snapshot, (path) => observeFile(path, connectionSettings(args, {}).keyPrefix, compactEveryS), {
       signal,
     }).catch((error: unknown) => {
       signal.throwIfAborted();
@@ -182,10 +181,12 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
   return withControl(connection, async (control) => {
     progress.update({ phase: 'counting objects', elapsedS: 0 });
     const { members } = await control.memberList({});
-    const version = (await control.status({}).catch(() => undefined))?.version;
+    const { version, dbSize = 0, dbSizeInUse = 0 } = (await control.status({}).catch(() => undefined)) ?? {};
     const present = await presentDatabase(control, connection, clock);
+    const store = await findStore(control, connection.keyPrefix);
+    const file = dbSizeInUse > 0 ? { fileBytes: dbSize, inUseBytes: dbSizeInUse } : undefined;
     return {
-      ...(await observeEtcd(control, clock, undefined, await findStore(control, connection.keyPrefix))),
+      ...(await observeEtcd(control, clock, { store, file, compactEveryS })),
       present,
       members: members.length,
       version,
@@ -193,10 +194,10 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
   }).finally(() => progress.done());
 }
 
-function observeFile(path: string, keyPrefix: string | undefined): Observed {
+function observeFile(path: string, keyPrefix: string | undefined, compactEveryS: number | undefined): Observed {
   const file = nodeDisk().open(path, 'read');
   try {
-    return observeBackup(file, keyPrefix);
+    return observeBackup(file, keyPrefix, compactEveryS);
   } finally {
     file.close();
   }

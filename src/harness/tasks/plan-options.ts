@@ -1,8 +1,10 @@
 /** The options of a plan. */
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
 import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
 import { USUAL_HORIZON, type GivenObjects } from '../capacity/index.ts';
+import { formatBytes } from '../results/run/index.ts';
 import {
   bytes,
   grouped,
@@ -33,10 +35,16 @@ const objects: Kind<GivenObjects> = {
         `${flag}: '${value}' is not a kind with its number and size: write secrets=2600:2.9kB, or secrets=2600:2.9kB:10/min with writes`,
       );
     }
+    const valueBytes = bytes.parse(valueSize, flag);
+    if (valueBytes > DEFAULT_MAX_REQUEST_BYTES) {
+      throw new UsageError(
+        `${flag}: etcd refuses an object over ${formatBytes(DEFAULT_MAX_REQUEST_BYTES)}: write the size of one of the ${name}, not of all`,
+      );
+    }
     return {
       name: name.toLowerCase(),
       count: wholeNumber(0, Number.MAX_SAFE_INTEGER).parse(count, flag),
-      valueBytes: bytes.parse(valueSize, flag),
+      valueBytes,
       ...(writes === undefined ? {} : { updatesPerS: rate.parse(writes, flag) }),
     };
   },
@@ -71,7 +79,7 @@ export const PLAN_OPTIONS = {
       text('URL|KUBECONFIG|FILE'),
       'Read counts, sizes and rates of all objects from the metrics of kube-apiserver, also saved ones; reads no object',
     ),
-    snapshot: option('--snapshot', text('FILE'), 'Read them from a backup of etcd'),
+    snapshot: option('--snapshot', text('FILE'), 'Read them from a backup of etcd, and show what fills it'),
     run: option('--run', text('RUN'), 'The load of a stored run; after --find-knee also its highest rate'),
   }),
   ...grouped('From a running etcd: counts, and a sample of 50 objects of each kind', CONNECTION_OPTIONS),
@@ -86,7 +94,7 @@ export const PLAN_OPTIONS = {
   object: listOption(
     '--object',
     objects,
-    'The number and size of one kind of objects; alone, an etcd without Kubernetes',
+    'One kind of objects: their number, the size of one, and the writes to all; alone, an etcd without Kubernetes',
   ),
   whatIf: option('--what-if', target, 'Also plan for this size of the same cluster'),
   growth: option(

@@ -3,6 +3,7 @@ import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { PODS_PER_NODE } from './kubernetes.ts';
 import { hasRounds, type Source, recordOf } from './models.ts';
+import { withPipelines } from './pipelines.ts';
 import type { Profile, WatchGroup } from './profile.ts';
 import { type Arrivals, endsOf, type ObjectKind, type Phase } from './schema.ts';
 import { shortenJobs } from './shorten-jobs.ts';
@@ -33,7 +34,7 @@ function compose(written: Profile, lookup: ProfileLookup, trail: readonly string
       `${trail[0]}: includes are nested more than ${DEEPEST_INCLUDE} levels deep: ${trail.join(' > ')}`,
     );
   }
-  const profile = withRounds(applyClusterSize(written, size));
+  const profile = withRounds(withSystem(applyClusterSize(written, size)));
   let result = profile;
   for (const { profile: name, scale } of profile.include) {
     if (trail.includes(name))
@@ -81,10 +82,22 @@ function applyClusterSize(profile: Profile, size: ClusterSize): Profile {
   };
 }
 
+function withSystem(profile: Profile): Profile {
+  return profile.sources.reduce((whole, source) => {
+    if (source.model !== 'jobs' || source.system === undefined || source.system === 'pods') return whole;
+    checkSource(profile, source, kindLookup(profile));
+    if (whole.pipelines === undefined) return withPipelines(whole, source, source.system);
+    throw new MistakeError(
+      ['sources', profile.sources.indexOf(source), 'system'],
+      `${profile.name}: only one source can have the system tekton or argo: add the jobs of "${source.name}" to the first`,
+    );
+  }, profile);
+}
+
 /** Sets the rates and the numbers of objects that follow from the fields of a source. Without phases, the load is one round. */
 function withRounds(profile: Profile): Profile {
   const objects = { ...profile.objects };
-  let roundMs = 0;
+  let roundMs = profile.pipelines?.jobMs ?? 0;
   const sources = profile.sources.map((source): Source => {
     if (!hasRounds(source)) return source;
     checkSource(profile, source, kindLookup(profile));
@@ -169,10 +182,11 @@ export function scaleRates(profile: Profile, factor: number): Profile {
 /** Stretches or shortens warm-up and phases to this measured time. The warm-up never gets longer. */
 export function stretchProfile(profile: Profile, durationMs: number): Profile {
   const factor = durationMs / measuredMs(profile);
+  const isRound = profile.pipelines !== undefined || profile.sources.some(hasRounds);
   return {
     ...profile,
     // A round can take hours, and its share of the warm-up would be none.
-    warmup: Math.min(profile.warmup, profile.sources.some(hasRounds) ? durationMs : profile.warmup * factor),
+    warmup: Math.min(profile.warmup, isRound ? durationMs : profile.warmup * factor),
     phases: profile.phases.map((phase) => ({ ...phase, duration: phase.duration * factor })),
     ...shortenJobs(profile, factor),
     actions: profile.actions.map((action) => ({

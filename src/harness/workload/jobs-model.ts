@@ -2,12 +2,13 @@
  * The model `jobs`: a number of Jobs at a time, in the steady state from the first second. They exist before the load, and each one that
  * ends is replaced. So a run of seconds has the rates of jobs that take hours.
  */
+import { z } from 'zod';
 import { countUpTo, KUBELET_WRITES, KubeletSchema, QpsSchema } from './kubernetes.ts';
 import { SharedLeaseSchema, SharedLeases } from './lease-model.ts';
 import { roundModel, type RoundSource, sequence } from './model.ts';
 import { podParts, type PodSource, withLifeMs } from './pod-model.ts';
 import { DurationSchema } from './quantities.ts';
-import { NameSchema } from './schema.ts';
+import { NameSchema, valueSize } from './schema.ts';
 
 /**
  * Requests of the Job controller for one Job: the pod, the removal of its finalizer, three statuses and two events. Source:
@@ -18,6 +19,8 @@ export const REQUESTS_PER_JOB = 7;
 const CONTROL_PLANE_EVENTS = 3;
 /** Source: the most pods that Kubernetes supports. */
 const MOST_JOBS = 150_000;
+/** Source: assumed; a run of more would not fit into one object. */
+const MOST_TASKS = 10_000;
 
 const fields = {
   /** The kind of the Jobs. `object` is that of their pods. */
@@ -33,6 +36,15 @@ const fields = {
   bindAfter: DurationSchema,
   statusEvery: DurationSchema,
   kubelet: KubeletSchema,
+  /** What runs the jobs. `pods`: each is a Job with one pod. `composeProfile` turns the other two into plain sources. */
+  system: z.enum(['pods', 'tekton', 'argo']).optional(),
+  tasks: countUpTo(MOST_TASKS).optional(),
+  /** Of a PipelineRun or a Workflow. */
+  runSize: valueSize.optional(),
+  /** Of a TaskRun or a WorkflowTaskResult. */
+  taskSize: valueSize.optional(),
+  /** From the end of a run to its deletion. */
+  keepFinished: DurationSchema.optional(),
 };
 
 export type JobsSource = RoundSource<'jobs', typeof fields>;
@@ -41,10 +53,10 @@ export const jobsModel = roundModel({
   name: 'jobs',
   summary: 'Keeps a number of Jobs running: they exist from the start, and each one that ends is replaced.',
   fields,
-  check: ({ object, ownerObject, eventObject }, assertKind) => {
-    const kinds = [object, ownerObject, eventObject];
+  check: (source, assertKind) => {
+    const kinds = [source.object, source.ownerObject, source.eventObject];
     kinds.forEach(assertKind);
-    return new Set(kinds).size < kinds.length ? 'pods, Jobs and events need an object each' : undefined;
+    return new Set(kinds).size < kinds.length ? 'pods, Jobs and events need an object each' : systemMistake(source);
   },
   round: (source) => {
     const { object, ownerObject, jobs } = source;
@@ -71,6 +83,20 @@ export const jobsModel = roundModel({
     };
   },
 });
+
+function systemMistake(source: JobsSource): string | undefined {
+  const { system = 'pods', tasks, runSize, taskSize, keepFinished, controllerQps, kubelet } = source;
+  if (system === 'pods') {
+    const isPlain = (tasks ?? runSize ?? taskSize ?? keepFinished) === undefined;
+    return isPlain
+      ? undefined
+      : 'only pipelines have tasks, their sizes and finished runs: set system=tekton or system=argo';
+  }
+  if (tasks === undefined || keepFinished === undefined) return `system ${system} needs tasks and keepFinished`;
+  if (controllerQps !== undefined)
+    return `${system} does not use the Job controller: leave out its limit, controller-qps`;
+  return kubelet === 'real' ? undefined : `the writes of ${system} are known only for real kubelets: leave out kubelet`;
+}
 
 /** With the wait for the controller. Source: Little's law. */
 export function jobLifeMs({ jobs, jobDuration, controllerQps = Infinity }: JobsSource): number {

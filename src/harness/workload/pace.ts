@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { measuredMs } from './compose.ts';
 import { jobLifeMs, type JobsSource, REQUESTS_PER_JOB } from './jobs-model.ts';
 import { KUBELET_WRITES } from './kubernetes.ts';
-import type { Profile } from './profile.ts';
+import type { Pipelines, Profile } from './profile.ts';
 import { rolloutOf, type RolloutSource } from './rollout-model.ts';
 import { ROLLOUT_RESOURCES, simulateRollout } from './rollout.ts';
 
@@ -44,6 +44,10 @@ const JobsPaceSchema = z.looseObject({
   controllerQps: amount.optional(),
   /** What only a real kubelet writes for `atOnce` jobs. */
   kubeletWrites: byResource,
+  /** Only for Tekton and Argo, which need no Job controller. `keptS`: how long a finished run stays. */
+  pipeline: z
+    .looseObject({ system: z.string(), tasks: amount, runBytes: amount, taskBytes: amount, keptS: amount })
+    .optional(),
 });
 export type JobsPace = z.infer<typeof JobsPaceSchema>;
 
@@ -58,6 +62,7 @@ export function paceOf(profile: Profile, etcdWriteMs?: number): Pace {
   return {
     ...(rollout && { rollout: rolloutPace(rollout, measuredMs(profile), etcdWriteMs) }),
     ...(jobs && { jobs: jobsPace(jobs) }),
+    ...(profile.pipelines && { jobs: pipelinesPace(profile.pipelines) }),
   };
 }
 
@@ -90,6 +95,12 @@ function decider(source: RolloutSource, etcdWriteMs: number, readyMs: number): N
   const unlimited = { ...source, controllerQps: Infinity };
   if (readyMs < LEAST_DELAY_FACTOR * simulateRollout(unlimited, 0).readyMs) return 'neither';
   return simulateRollout(unlimited, etcdWriteMs).readyMs > rolloutOf(source).readyMs ? 'etcd' : 'controllers';
+}
+
+function pipelinesPace({ system, jobs, jobMs, tasks, runBytes, taskBytes, keptMs }: Pipelines): JobsPace {
+  const jobS = jobMs / 1_000;
+  const pipeline = { system, tasks, runBytes, taskBytes, keptS: keptMs / 1_000 };
+  return { atOnce: jobs, perS: jobs / jobS, jobS, lifeS: jobS, neededQps: 0, kubeletWrites: {}, pipeline };
 }
 
 function jobsPace(source: JobsSource): JobsPace {

@@ -5,11 +5,15 @@
 import { z } from 'zod';
 import { NameSchema } from './schema.ts';
 
+const DefaultSchema = z.union([z.string(), z.number()], { error: 'write a number or a text, such as 200 or 20s' });
+
 export const ParametersSchema = z.record(
   NameSchema,
   z.strictObject({
     /** Without it, the keys in which the parameter stands are left out until it is set. */
-    default: z.union([z.string(), z.number()], { error: 'write a number or a text, such as 200 or 20s' }).optional(),
+    default: DefaultSchema.optional(),
+    /** The default once another parameter is set to a value, by `NAME=VALUE`. */
+    defaultWith: z.record(z.string(), DefaultSchema).optional(),
     description: z.string(),
   }),
 );
@@ -46,7 +50,7 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
     if (name !== undefined && declared.has(name)) {
       names.set(path.join('.'), name);
       used.add(name);
-      return valueOf(declared.get(name), Object.hasOwn(set, name) ? set[name] : undefined);
+      return valueOf(defaultOf(declared.get(name), set), Object.hasOwn(set, name) ? set[name] : undefined);
     }
     const within = [...declared.keys()].find((known) => text.includes(`$${known}`) || text.includes(`\${${known}}`));
     if (name !== undefined) {
@@ -69,13 +73,28 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
   // After a misspelt reference, its parameter is unused too.
   const unused = mistakes.length > 0 ? [] : [...declared.keys()].filter((name) => !used.has(name));
   for (const name of unused) mistake(['parameters', name], `it is not used: write $${name} as a value, or remove it`);
+  for (const [name, declaration] of declared) {
+    for (const condition of Object.keys(defaultsWith(declaration))) {
+      if (declared.has(/^(.+?)=./.exec(condition)?.[1] ?? '')) continue;
+      mistake(['parameters', name, 'defaultWith', condition], 'write another parameter and its value, as NAME=VALUE');
+    }
+  }
   if (declared.size === 0 && 'whenSet' in written) mistake(['whenSet'], 'it needs parameters that can be set');
   return { data, mistakes, names };
 }
 
+function defaultsWith(declaration: unknown): Record<string, unknown> {
+  return isRecord(declaration) && isRecord(declaration['defaultWith']) ? declaration['defaultWith'] : {};
+}
+
+function defaultOf(declaration: unknown, set: Readonly<Record<string, string>>): unknown {
+  const conditions = Object.entries(set).map(([name, value]) => `${name}=${value.trim()}`);
+  const special = Object.entries(defaultsWith(declaration)).find(([condition]) => conditions.includes(condition));
+  return special?.[1] ?? (isRecord(declaration) ? declaration['default'] : undefined);
+}
+
 /** Where the default is a rate in `/s`, a bare number is one too. A duration or a size needs its unit. */
-function valueOf(declaration: unknown, typed: string | undefined): unknown {
-  const usual = isRecord(declaration) ? declaration['default'] : undefined;
+function valueOf(usual: unknown, typed: string | undefined): unknown {
   if (typed === undefined) return usual;
   const isBareRate = typeof usual === 'string' && usual.endsWith('/s') && /^[\d.,_ ]+k?$/i.test(typed);
   return isBareRate ? `${typed.trim()}/s` : typed.trim();

@@ -115,9 +115,26 @@ const ProfileSchema = z.strictObject({
   whenSet: WhenSetSchema.optional(),
 });
 
+export interface Pipelines {
+  readonly system: 'tekton' | 'argo';
+  readonly jobs: number;
+  readonly jobMs: number;
+  readonly tasks: number;
+  readonly runBytes: number;
+  readonly taskBytes: number;
+  readonly isSizeAssumed: boolean;
+  readonly keptMs: number;
+  /** Names in the profile's `objects`: all that belong to the jobs. */
+  readonly objects: readonly string[];
+  /** Those of finished jobs. There would be `count` of them, but Kubernetes keeps no more than `most`. */
+  readonly finished: readonly { readonly object: string; readonly count: number; readonly most?: number }[];
+}
+
 export type Profile = Omit<z.infer<typeof ProfileSchema>, 'whenSet'> & {
   /** The parameters of this profile that the user has set. */
   readonly set?: Readonly<Record<string, string>>;
+  /** The jobs of Tekton or Argo that some of the sources stand for. */
+  readonly pipelines?: Pipelines;
 };
 export type WatchGroup = z.infer<typeof WatchSchema>;
 export type Action = z.infer<typeof ActionSchema>;

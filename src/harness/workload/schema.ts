@@ -68,7 +68,7 @@ export const PerSchema = z.enum(['node', 'pod']).optional();
 /** A request holds more than the value, so a value must be smaller than etcd's limit for requests. */
 const MOST_VALUE_BYTES = DEFAULT_MAX_REQUEST_BYTES - 1024;
 /** Every value starts with a stamp. */
-const valueSize = SizeSchema.refine((bytes) => bytes >= STAMP_BYTES && bytes <= MOST_VALUE_BYTES, {
+export const valueSize = SizeSchema.refine((bytes) => bytes >= STAMP_BYTES && bytes <= MOST_VALUE_BYTES, {
   error: `the size of a value must be from ${STAMP_BYTES} B to ${MOST_VALUE_BYTES} B`,
 });
 

@@ -41,8 +41,8 @@ const secret = (i) => {
 const some = (length, make) => Array.from({ length }, (_, i) => make(i));
 const drawn = (count, of) => [...new Set(some(count, () => randomInt(of)))];
 
-/** Calls `use` with a control plane on the etcd data in `directory`. `before` is a command that runs etcd, such as strace. */
-async function withPlane({ directory, before = [], flags }, { pods, secrets }, use) {
+/** Calls `use` with a kube-apiserver on the etcd data in `directory`. `before` is a command that runs etcd, such as strace. */
+export async function withApiserver({ directory, before = [], apiserverFlags }, use) {
   const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
   const urls = [`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`, `--listen-peer-urls=${peer}`];
   const [command, ...words] = [...before, ETCD, `--data-dir=${directory}`, '--quota-backend-bytes=8589934592', ...urls];
@@ -54,10 +54,33 @@ async function withPlane({ directory, before = [], flags }, { pods, secrets }, u
     kubernetes,
     kwok: join(kubernetes, 'kwok'),
   });
+  try {
+    await plane.startApiserver(client, apiserverFlags);
+    return await use({ plane, client, control });
+  } finally {
+    await plane.stopAll();
+    control.close();
+    process.kill(-member.pid, 'SIGTERM');
+    await member;
+    setPriority(0);
+  }
+}
+
+/** The same with the controllers and the simulated kubelets. Nothing compacts by itself. */
+export function withPlane({ flags, ...etcd }, size, use) {
+  const apiserverFlags = ['--etcd-compaction-interval=0', '--event-ttl=7m'];
+  return withApiserver({ ...etcd, apiserverFlags }, (started) => {
+    started.plane.startControllers(['--leader-elect=false', ...flags]);
+    started.plane.startKubelets();
+    return use(clusterOn(started, size));
+  });
+}
+
+function clusterOn({ plane, client, control }, { pods, secrets }) {
   const send = (verb, items) =>
     items.length > 0 && plane.kubectl([verb, '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   const revision = async () => (await control.status({})).header.revision;
-  const cluster = {
+  return {
     send,
     revision,
     compact: (to) => control.compact({ revision: to, physical: true }, { timeoutMs: 900_000 }),
@@ -84,39 +107,23 @@ async function withPlane({ directory, before = [], flags }, { pods, secrets }, u
       }
     },
   };
-  try {
-    await plane.startApiserver(client, ['--etcd-compaction-interval=0', '--event-ttl=7m']);
-    plane.startControllers(['--leader-elect=false', ...flags]);
-    plane.startKubelets();
-    return await use(cluster);
-  } finally {
-    await plane.stopAll();
-    control.close();
-    process.kill(-member.pid, 'SIGTERM');
-    await member;
-    setPriority(0);
-  }
 }
 
-const limitsOf = (qps) => [`--kube-api-qps=${qps}`, `--kube-api-burst=${qps}`];
+export const limitsOf = (qps) => [`--kube-api-qps=${qps}`, `--kube-api-burst=${qps}`];
+
+export async function fillCluster(cluster, { nodes, pods, secrets }) {
+  await cluster.send('create', some(nodes, (i) => node(`node-${i}`)));
+  await cluster.send('create', some(pods / REPLICAS, app));
+  for (let done = 0; done < secrets; done += 1000) await cluster.send('create', some(1000, (i) => secret(done + i)));
+  await cluster.rest(nodes);
+}
 
 /** Makes etcd data in `directory` that has been compacted twice, unless it exists. Five minutes of history are left to compact. */
 export async function ageCluster(directory, size, load) {
   if (existsSync(directory)) return;
-  const { nodes, pods, secrets } = size;
   rmSync(`${directory}.new`, { recursive: true, force: true });
   await withPlane({ directory: `${directory}.new`, flags: limitsOf(200) }, size, async (cluster) => {
-    await cluster.send(
-      'create',
-      some(nodes, (i) => node(`node-${i}`)),
-    );
-    await cluster.send('create', some(pods / REPLICAS, app));
-    for (let done = 0; done < secrets; done += 1000)
-      await cluster.send(
-        'create',
-        some(1000, (i) => secret(done + i)),
-      );
-    await cluster.rest(nodes);
+    await fillCluster(cluster, size);
     for (const minutes of [3, 5]) {
       await cluster.compact(await cluster.revision());
       await cluster.churn(minutes, load);

@@ -4,8 +4,7 @@ import { encodeKeyValue } from '../../../src/common/api/key-value.ts';
 import { encodeRevision, writeRevisionKey } from '../../../src/common/api/revision-key.ts';
 import { writeBolt } from '../../../src/common/bolt/writer.ts';
 import { observedInMetrics } from '../../../src/harness/capacity/apiserver.ts';
-import { observeBackup, observeEtcd } from '../../../src/harness/capacity/database.ts';
-import { makePlan, observedCluster, observeProfile } from '../../../src/harness/capacity/index.ts';
+import { makePlan, observeBackup, observeEtcd, observedCluster, observeProfile } from '../../../src/harness/capacity/index.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
@@ -120,7 +119,7 @@ describe('a backup', () => {
     });
     expect(kinds).toEqual([
       { name: 'nodes', count: 1, valueBytes: 1000, updatesPerS: 0, createsPerS: 0 },
-      { name: 'pods', count: 1, valueBytes: 300, updatesPerS: 1 / 450, createsPerS: 2 / 450 },
+      { name: 'pods', count: 1, valueBytes: 300, writeBytes: 300, updatesPerS: 1 / 450, createsPerS: 2 / 450 },
     ]);
   });
 });

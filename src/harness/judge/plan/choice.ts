@@ -1,9 +1,6 @@
 /** Which disk to take. */
 import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
-import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { type DiskJudgement, mayCarry } from './fit.ts';
-
-const LIMIT_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
+import { type DiskJudgement, isProbablySlow, mayCarry } from './fit.ts';
 
 type Priced = DiskJudgement & Pick<DiskModel, 'name' | 'confidence'> & { readonly pricePerMonth: number | null };
 
@@ -13,7 +10,7 @@ type Priced = DiskJudgement & Pick<DiskModel, 'name' | 'confidence'> & { readonl
  */
 export function bestOf<Offer extends Priced>(offers: readonly Offer[]): Offer[] {
   const rankOf = ({ verdict, pricePerMonth: price, confidence, syncP99Ms }: Offer): number[] => [
-    verdict === 'pass' ? 0 : confidence === 'low' && syncP99Ms >= LIMIT_MS ? 2 : 1,
+    verdict === 'pass' ? 0 : isProbablySlow({ confidence, syncP99Ms }) ? 2 : 1,
     price ?? Infinity,
     confidence === 'low' ? Infinity : syncP99Ms,
   ];

@@ -76,6 +76,8 @@ interface Phase {
 
 /** A small sync while the volume is within its limits. Assumed: that of a cloud SSD. A disk's own latency is judged apart from this. */
 export const SYNC_MS = 1;
+/** What a sync and a commit take while they wait for no limit. A p99 is found to within a percent. */
+export const UNLIMITED_MS = { sync: 1.01 * SYNC_MS, commit: 2 * SYNC_MS };
 const NO_BATCH = [{ writes: 0, pages: 0 }];
 const WINDOW_MS = 1000 * WINDOW_S;
 

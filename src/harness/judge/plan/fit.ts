@@ -7,8 +7,9 @@ import { judgeModel, type ModelRuling } from '../disk-models.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import type { Doubt } from '../disk/shapes.ts';
 import type { Ruling } from '../ruling.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { feltOn } from './felt.ts';
-import { type DiskLoad, grownLoad, writesOf } from './load.ts';
+import { type DiskLoad, writesOf } from './load.ts';
 import { diskNeed, firstWhere, keepsUp, MARGIN, MOST_SAVED_S } from './need.ts';
 
 /** By default with burst credits used up. Infinity if no limit is known. */
@@ -38,12 +39,22 @@ interface Lack {
   readonly resource: keyof Resources;
   readonly has: number;
   readonly needs: number;
+  /** It would have enough if it saved up as much as any volume does, which is unknown. */
+  readonly isAssumed: boolean;
 }
 
 export type FitRuling =
   | ModelRuling
   | Ruling<'below-minimum' | 'undecided', { verdict: Verdict; check: ReturnType<typeof judgeDisk>[number] }>
-  | Ruling<'below-recommended', { verdict: Verdict; measured: number; needed: number }>;
+  | Ruling<'below-recommended' | 'unknown-savings', { verdict: Verdict; measured: number; needed: number }>;
+
+/** Its latency is assumed, and over the limit. */
+export function isProbablySlow({
+  confidence,
+  syncP99Ms,
+}: Pick<DiskModel, 'confidence'> & Pick<DiskJudgement, 'syncP99Ms'>): boolean {
+  return confidence === 'low' && syncP99Ms >= DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
+}
 
 export interface DiskJudgement {
   readonly verdict: Verdict;
@@ -64,14 +75,14 @@ function resourcesOf(model: DiskModel, { iops, mibPerS }: Speed, sizeBytes: numb
 /** Where a probe has seen the volume carry as much, the margin for a calculation is not needed. */
 export function lacksOf(model: DiskModel, load: DiskLoad, sizeBytes: number, speed = speedUnder(model, load)): Lack[] {
   const resources = resourcesOf(model, speed, sizeBytes);
-  const need = diskNeed(load, model.savedS);
+  const [need, leastNeed] = [diskNeed(load, model.savedS), diskNeed(load, model.savedS ?? MOST_SAVED_S)];
   const isProbed = model.confidence === 'measured';
   const isShown = isProbed && wasProbedFor(model, load);
   return RESOURCES.flatMap((resource) => {
     const has = resources[resource] ?? Infinity;
     const hasMargin = !isShown && !(isProbed && resource === 'sizeBytes');
     const needs = (hasMargin ? need : leastOf(model, load))[resource];
-    return has < needs ? { resource, has, needs: need[resource] } : [];
+    return has < needs ? { resource, has, needs: need[resource], isAssumed: has >= leastNeed[resource] } : [];
   });
 }
 
@@ -96,8 +107,10 @@ export function judgeFit(
     const { verdict } = check;
     if (verdict !== 'pass') others.push({ id: verdict === 'fail' ? 'below-minimum' : 'undecided', verdict, check });
   }
-  for (const { resource, has: measured, needs: needed } of lacks) {
-    others.push({ id: 'below-recommended', verdict: 'inconclusive', measured, needed, unit: UNITS[resource] });
+  const certain = lacks.filter(({ isAssumed }) => !isAssumed);
+  for (const { resource, has: measured, needs: needed, isAssumed } of certain.length > 0 ? certain : lacks) {
+    const id = isAssumed ? 'unknown-savings' : 'below-recommended';
+    others.push({ id, verdict: 'inconclusive', measured, needed, unit: UNITS[resource] });
   }
   // What the probe said comes first.
   const all = isProbed && model.objection ? [judgeModel(model), ...others] : [...others, judgeModel(model)];
@@ -106,7 +119,7 @@ export function judgeFit(
     verdict: ruling.verdict,
     ruling,
     syncP99Ms: Math.max(modelQuantileMs(model, 0.99), (1000 * model.writesPerSync) / speedOf(model).iops),
-    meetsOrder: isProbed ? checks.every((check) => check.verdict !== 'fail') : lacks.length === 0,
+    meetsOrder: isProbed ? checks.every((check) => check.verdict !== 'fail') : certain.length === 0,
   };
 }
 
@@ -137,12 +150,12 @@ export function mostGrowth(isCarried: (factor: number) => boolean): number | nul
   return 1 / firstWhere((inverse) => isCarried(1 / inverse), 1 / GROWTH.most, 1 / GROWTH.least);
 }
 
-/** How many times larger the cluster can be until the disk is too slow for it. */
-export function growthFactor(model: DiskModel, today: DiskLoad): number | null {
+/** How many times larger the cluster can be until the disk is too slow for it. `loadAt` gives the load of such a cluster. */
+export function growthFactor(model: DiskModel, loadAt: (factor: number) => DiskLoad): number | null {
   if (judgeModel(model).verdict === 'fail') return 0;
-  const terms = { savedS: model.savedS ?? MOST_SAVED_S, isStrict: today.isStrict };
   return mostGrowth((factor) => {
-    const load = grownLoad(today, factor);
+    const load = loadAt(factor);
+    const terms = { savedS: model.savedS ?? MOST_SAVED_S, isStrict: load.isStrict };
     const speed = speedUnder(model, load);
     return (['iops', 'mibPerS'] as const).every((key) => keepsUp(key, speed[key], writesOf(load), terms));
   });

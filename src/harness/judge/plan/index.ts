@@ -5,8 +5,10 @@
  * checks of a disk. `fit.ts` holds a known disk against them.
  */
 export { bestOf } from './choice.ts';
-export { feltOn, SYNC_MS } from './felt.ts';
-export { growthFactor, judgeFit, lacksOf, mostGrowth, speedOf, speedUnder } from './fit.ts';
+export { feltOn, SYNC_MS, UNLIMITED_MS } from './felt.ts';
+export { growthFactor, isProbablySlow, judgeFit, lacksOf, mostGrowth, speedOf, speedUnder } from './fit.ts';
+export { isBeyond, KUBERNETES_MOST, MOST_DATABASE_BYTES, nearestLimit, untried } from './limits.ts';
+export type { SizeLimit, TriedLimit } from './limits.ts';
 export { type DiskLoad, grownLoad, IDLE_CLUSTER, writesOf } from './load.ts';
 export { diskNeed, leastSpeed, MARGIN, MOST_SAVED_S } from './need.ts';
-export { lastsUntil, raiseBy, type Until } from './until.ts';
+export { isWorthSaving, remediesForFile, type Remedy, REMEDY_IDS } from './remedies.ts';

@@ -1,5 +1,13 @@
 /** How long a rollout or a job takes, and what decides that. */
-import { countOf, formatCount, formatMs, formatNumber, formatSeconds, formatShare } from '../../results/run/index.ts';
+import {
+  countOf,
+  formatBytes,
+  formatCount,
+  formatMs,
+  formatNumber,
+  formatSeconds,
+  formatShare,
+} from '../../results/run/index.ts';
 import { DEFAULT_CONTROLLER_QPS, type JobsPace, type Pace, type RolloutPace } from '../../workload/index.ts';
 import { joined, roughly } from './parts.ts';
 
@@ -38,10 +46,12 @@ function rolloutText(rollout: RolloutPace): string {
   return `The rollout of ${what} of ${countOf(replicas, 'replica')} takes ${time}. ${why}`;
 }
 
-function jobsText({ atOnce, perS, jobS, lifeS, neededQps, controllerQps }: JobsPace): string {
+function jobsText({ atOnce, perS, jobS, lifeS, neededQps, controllerQps, pipeline }: JobsPace): string {
   const rate = perS >= 1 ? `${formatNumber(perS)} a second` : `one every ${formatSeconds(1 / perS)}`;
   const sentences = [
     `With ${countOf(atOnce, 'job')} of ${formatSeconds(lifeS)} at a time, jobs start and end at a rate of ${rate}.`,
+    pipeline &&
+      `Each is a run of ${formatBytes(pipeline.runBytes)} with ${countOf(pipeline.tasks, 'task')} of ${formatBytes(pipeline.taskBytes)} and their pods, and is deleted ${formatSeconds(pipeline.keptS)} after its end.`,
     lifeS > jobS &&
       `The Job controller’s limit of ${formatCount(neededQps)} requests a second decides that: without it, a job takes ${formatSeconds(jobS)}.`,
     controllerQps === undefined &&

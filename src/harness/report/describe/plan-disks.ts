@@ -2,6 +2,7 @@
 import { throughputText } from '../../../common/disk-models/index.ts';
 import { chosenIn, type Offer, type Plan, presentIn, plannedSize } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import { isProbablySlow } from '../../judge/plan/index.ts';
 import { countOf, formatBytes, formatCount, formatMs } from '../../results/run/index.ts';
 import {
   type AnswerBlock,
@@ -18,7 +19,9 @@ import {
   table,
 } from '../blocks.ts';
 import { joined, OR } from './parts.ts';
-import { money, presentText, speedText } from './plan-volume.ts';
+import { memoryUse } from './plan-order.ts';
+import { askedText, beyondText, untriedText } from './plan-reach.ts';
+import { doubtText, money, presentText, speedText } from './plan-volume.ts';
 
 const LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
 /** More disks are folded away. */
@@ -49,7 +52,7 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
     {
       label: 'Each machine',
       value: `${order.cpus} CPUs`,
-      note: `${formatBytes(machineMemoryBytes)} of memory, for etcd alone`,
+      note: `${formatBytes(machineMemoryBytes)} of memory, for ${memoryUse(plan)}`,
     },
     {
       label: 'Quota',
@@ -57,15 +60,20 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
       note: alert === null ? 'no alert expected' : `alert expected in ${alert.slice(0, 7)}`,
     },
   ];
-  const [present, text] = [presentIn(plan), presentText(plan)];
-  if (present && text) {
-    const next = chosen === undefined ? ' To choose another disk, plan without --disk.' : '';
-    return { verdict: present.verdict, text, second: { text: `${present.title}: ${present.text}.${next}` }, figures };
-  }
-  return { ...(chosen ? takeText(plan, chosen) : refusalText(plan)), figures };
+  const { verdict, text, second } = diskText(plan);
+  return { verdict, text: beyondText(plan) ?? joined([text, untriedText(plan)], ' '), second, figures };
 }
 
 type Worded = Required<Pick<AnswerBlock, 'verdict' | 'text' | 'second'>>;
+
+function diskText(plan: Plan): Worded {
+  const [present, chosen, text] = [presentIn(plan), chosenIn(plan), presentText(plan)];
+  if (present && text) {
+    const next = chosen === undefined ? ' To choose another disk, plan without --disk.' : '';
+    return { verdict: present.verdict, text, second: { text: `${present.title}: ${present.text}.${next}` } };
+  }
+  return chosen ? takeText(plan, chosen) : refusalText(plan);
+}
 
 function refusalText(plan: Plan): Worded {
   const { order, disks, diskSizeBytes } = plannedSize(plan);
@@ -79,19 +87,20 @@ function refusalText(plan: Plan): Worded {
   return { verdict, text: 'None of these disks can be recommended.', second: { text } };
 }
 
-function takeText(plan: Plan, { name, verdict, title, text, pricePerMonth: price }: Offer): Worded {
+function takeText(plan: Plan, chosen: Offer): Worded {
+  const { name, verdict, title, text, pricePerMonth: price } = chosen;
   const { order, disks } = plannedSize(plan);
   const { tiedWith = [] } = order;
-  const until = plan.horizon.until.slice(0, 7);
   const isCheaper = price !== null && disks.some((disk) => (disk.pricePerMonth ?? 0) > price);
+  const mayLack = (chosen.withCredits?.iops ?? chosen.iops ?? Infinity) < order.iops;
   const verb = verdict === 'pass' ? 'Take' : 'Try';
   const take = disks.length > MOST_DISKS && title.startsWith('EBS') ? `On AWS, ${verb.toLowerCase()}` : verb;
   const why =
-    tiedWith.length > 0
+    tiedWith.length > 0 && !isProbablySlow(chosen)
       ? ': it is a tie, because nothing known tells them apart'
       : verdict === 'pass'
-        ? `: it ${isCheaper ? 'is the cheapest disk known to carry' : 'carries'} this load until ${until}`
-        : `, and probe it first: its known limits are enough until ${until}`;
+        ? `: it is ${isCheaper ? 'the cheapest disk that is ' : ''}enough ${askedText(plan)}`
+        : `, and probe it first: ${doubtText(plan, { ...chosen, name: 'this disk' }, mayLack)}`;
   return { verdict, text: `${take} ${OR.format([name, ...tiedWith])}${why}.`, second: { text: `${title}: ${text}.` } };
 }
 

@@ -9,6 +9,7 @@ import {
   type Fact,
   facts,
   folded,
+  line,
   note,
   paragraph,
   paste,
@@ -64,10 +65,16 @@ function terabytes(bytes: number): string {
   return `${formatNumber(roughly(bytes / 1e12))} TB`;
 }
 
+/** etcd 3.5 keeps far more of its log in memory. */
+export function memoryUse(plan: Plan): string {
+  const { newerMemoryBytes } = plannedSize(plan).order;
+  return newerMemoryBytes === undefined ? 'etcd alone' : `etcd 3.5 (${formatBytes(newerMemoryBytes)} from 3.6 on)`;
+}
+
 export function machineFact(plan: Plan): Fact {
   const { order, machineMemoryBytes } = plannedSize(plan);
   const { provider, types = [], enduranceBytes } = order.machine ?? {};
-  const size = `${order.cpus} CPUs and ${formatBytes(machineMemoryBytes)} of memory for etcd alone`;
+  const size = `${order.cpus} CPUs and ${formatBytes(machineMemoryBytes)} of memory for ${memoryUse(plan)}`;
   if (enduranceBytes !== undefined) {
     const endurance = `an endurance of at least ${terabytes(enduranceBytes)}W for ${DRIVE_YEARS} years`;
     return ['Machine', `${size}, and a drive with power-loss protection and ${endurance}`];
@@ -78,20 +85,23 @@ export function machineFact(plan: Plan): Fact {
 }
 
 /** Timeouts may be set higher already, as by k3s. */
-export function settingsFact({ settings }: Plan): Fact {
+export function settingsFact({ settings, presentQuotaBytes }: Plan): Fact {
   const of = (name: string): number => Number(settings.find(({ setting }) => setting === name)?.recommended);
   const timeouts = `heartbeat ${formatMs(of('heartbeat-interval'))}, election timeout ${formatMs(of('election-timeout'))}`;
-  return ['Settings', `at least ${timeouts}, quota ${formatBytes(of('quota-backend-bytes'))}`];
+  const quotaBytes = of('quota-backend-bytes');
+  const raise =
+    presentQuotaBytes && presentQuotaBytes < quotaBytes ? `: raise it from ${formatBytes(presentQuotaBytes)}` : '';
+  return ['Settings', `at least ${timeouts}, quota ${formatBytes(quotaBytes)}${raise}`];
 }
 
 export function settingsToPaste(plan: Plan): Blocks {
   return section('Settings of etcd (keep higher values)', paste(planSettingsText(plan, 'flags').trimEnd()));
 }
 
-export function volumeCheck({ command = 'etcdmark plan' }: Plan): Blocks {
+/** A summary has no section, so that the commands count among its lines. */
+export function volumeCheck({ command = 'etcdmark plan' }: Plan, isSummary = false): Blocks {
   const save = `${withOptions(command, { '--output': false, '--force': false, '--format': false, '--details': false, '--quiet': false, '--json': true })} > plan.json`;
-  return section(
-    'Check each volume before etcd uses it',
-    paste(`${save}\netcdmark probe /var/lib/etcd --plan plan.json --require-mount`),
-  );
+  const title = 'Check each volume before etcd uses it';
+  const commands = [save, 'etcdmark probe /var/lib/etcd --plan plan.json --require-mount'];
+  return isSummary ? [`${title}:`, ...commands].map((text) => line(text)) : section(title, paste(commands.join('\n')));
 }

@@ -1,11 +1,12 @@
 /** The volume of a plan: whether to keep the user's own, the one order, and what more money buys. */
 import { throughputText } from '../../../common/disk-models/index.ts';
 import { chosenIn, type Offer, type Plan, presentIn, plannedSize } from '../../capacity/index.ts';
-import { MARGIN, raiseBy, lastsUntil, SYNC_MS, type Until } from '../../judge/plan/index.ts';
+import { isProbablySlow, MARGIN, SYNC_MS, UNLIMITED_MS } from '../../judge/plan/index.ts';
 import { countOf, formatBytes, formatCount, formatMs, type Resources } from '../../results/run/index.ts';
 import { type Blocks, chart, type DataTable, paragraph, section, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
 import { AND, joined, roughly } from './parts.ts';
+import { askedText } from './plan-reach.ts';
 
 export function money(amount: number | null, { prices: { currency } }: Plan): string {
   if (amount === null) return 'unknown';
@@ -24,23 +25,18 @@ export function speedText(plan: Plan, { iops, mibPerS }: Omit<Resources, 'sizeBy
   return `${formatCount(iops)} IOPS and ${figureText(plan, 'mibPerS', mibPerS)}`;
 }
 
-/** `Keep it: gp3 is enough until about 2,400 nodes, in 2035-10.` Undefined if no change of its limits would help. */
+/** `Keep it: gp3 is enough until 2028-12, for 400 nodes and 2% growth a month.` Undefined if no change of its limits would help. */
 export function presentText(plan: Plan): string | undefined {
-  const { order, nodes } = plannedSize(plan);
+  const { order } = plannedSize(plan);
   const [disk, chosen] = [presentIn(plan), chosenIn(plan)];
   if (disk === undefined || order.present === undefined) return undefined;
-  const { lacks, growthFactor } = order.present;
-  const growth = { growthFactor, nodes, carries: plan.carries, day: plan.enoughUntil };
-  if (lacks.length === 0) {
+  const { lacks } = order.present;
+  if (lacks.every(({ isAssumed }) => isAssumed)) {
     if (disk.verdict === 'fail') return undefined;
-    const until = untilText(lastsUntil(growth));
-    const enough = until === '' ? 'enough for this load' : `enough until ${until}`;
-    return disk.verdict === 'pass'
-      ? `Keep it: ${disk.name} is ${enough}.`
-      : `Probe it: the known limits of ${disk.name} are ${enough}.`;
+    if (disk.verdict === 'pass') return `Keep it: ${disk.name} is enough ${askedText(plan)}.`;
+    return `Probe it: ${doubtText(plan, disk, lacks.length > 0)}.`;
   }
-  const due = untilText(raiseBy(growth, plan.nodes, plan.horizon.until));
-  const when = due === '' ? 'now' : `by ${due}`;
+  const when = dueText(plan, order.present.growthFactor ?? Infinity);
   const ordered = chosen !== disk && chosen !== undefined ? resourcesOf(chosen) : undefined;
   const changes = lacks.map(({ resource, has, needs }) => {
     const [from, to] = [has, ordered?.[resource] ?? needs].map((value) => figureText(plan, resource, value));
@@ -51,9 +47,18 @@ export function presentText(plan: Plan): string | undefined {
     : `Replace it ${when}: it would have to go ${AND.format(changes)}.`;
 }
 
-function untilText({ nodes, day }: Until): string {
-  const size = nodes !== undefined && `about ${countOf(roughly(nodes), 'node')}`;
-  return joined([size, day?.slice(0, 7)], ' or ');
+/** For a disk that may be enough. */
+export function doubtText(plan: Plan, disk: Offer, mayLack: boolean): string {
+  if (isProbablySlow(disk)) return `the syncs of ${disk.name} are probably too slow for etcd`;
+  return mayLack
+    ? `${disk.name} may be enough ${askedText(plan)}`
+    : `the known limits of ${disk.name} are enough ${askedText(plan)}`;
+}
+
+/** A volume can be enough for the cluster of today, and not for that of --what-if. */
+function dueText({ enoughUntil, horizon, carries, nodes, target }: Plan, growthFactor: number): string {
+  if (growthFactor > 1) return `by ${(enoughUntil ?? horizon.until).slice(0, 7)}`;
+  return target && carries.nodes.value > nodes ? `by about ${countOf(roughly(carries.nodes.value), 'node')}` : 'now';
 }
 
 function resourcesOf({ sizeGiB, iops, mibPerS, withCredits }: Offer): Record<keyof Resources, number | null> {
@@ -119,10 +124,20 @@ function markedStep(plan: Plan): { iops: number; name: string } {
   return { iops, name: chosenIn(plan) === presentIn(plan) ? 'yours' : 'order' };
 }
 
-export function stepsTable(plan: Plan): Blocks {
+type Step = NonNullable<Plan['order']['steps']>[number];
+
+function isUnlimited({ burstSyncMs, compactionCommitMs }: Step): boolean {
+  return burstSyncMs <= UNLIMITED_MS.sync && compactionCommitMs <= UNLIMITED_MS.commit;
+}
+
+/** It ends where more IOPS buy nothing. Below the limits, the time is that of the disk, which the computation does not know. */
+export function stepsTable(plan: Plan, most = Infinity): Blocks {
   const { order } = plannedSize(plan);
-  const { steps } = order;
-  if (steps === undefined) return undefined;
+  if (order.steps === undefined) return undefined;
+  const last = order.steps.findIndex(isUnlimited);
+  if (last === 0)
+    return paragraph(`IOPS are not the limit: more than ${formatCount(order.steps[0]!.iops)} make no sync faster.`);
+  const steps = order.steps.slice(0, last === -1 ? most : Math.min(most, last + 1));
   const hasPrices = steps.some(({ pricePerMonth }) => pricePerMonth !== null);
   const marked = markedStep(plan);
   const names = new Map([
@@ -139,8 +154,10 @@ export function stepsTable(plan: Plan): Blocks {
     rows: steps.map((step) => [
       joined([formatCount(step.iops), names.get(step.iops)], ', '),
       ...(hasPrices ? [money(step.pricePerMonth, plan)] : []),
-      formatMs(roughly(step.burstSyncMs)),
-      `up to ${formatMs(roughly(step.compactionCommitMs))}`,
+      step.burstSyncMs <= UNLIMITED_MS.sync ? 'not limited' : formatMs(roughly(step.burstSyncMs)),
+      step.compactionCommitMs <= UNLIMITED_MS.commit
+        ? 'not limited'
+        : `up to ${formatMs(roughly(step.compactionCommitMs))}`,
     ]),
   });
 }
@@ -153,7 +170,7 @@ export function whatMoneyBuys(plan: Plan): Blocks {
     'What more IOPS buy',
     stepsTable(plan),
     paragraph(
-      `These times are computed for ${plan.horizon.until.slice(0, 7)}, on a volume whose small sync takes ${formatMs(SYNC_MS)}. The cost is that of ${countOf(plan.members, 'volume')}.`,
+      `This is computed for ${plan.horizon.until.slice(0, 7)} and ${countOf(plan.members, 'volume')}, as if each small sync took ${formatMs(SYNC_MS)}. The p99 of a real disk is higher, whatever its IOPS.`,
     ),
     chart('iops-chart', () => iopsChart(byIops, [{ name: 'minimum', iops: minimum.iops }, markedStep(plan)])),
   );

@@ -1,6 +1,6 @@
 /** A capacity plan, from which a platform engineer can order disks and memory. */
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
-import { chosenIn, type Estimate, GUIDE_SOURCE, type Plan, plannedSize } from '../../capacity/index.ts';
+import { type Estimate, GUIDE_SOURCE, type Plan, plannedSize } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import {
   clusterText,
@@ -35,34 +35,43 @@ import { growthChart, monthsChart } from '../charts/growth.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
 import { paceText } from './pace.ts';
 import { joined, reasonList, roughly } from './parts.ts';
+import { contentsFacts, contentsInFull } from './plan-contents.ts';
 import { decision, diskChoice, disksFact, shownDisks } from './plan-disks.ts';
+import { jobsFact, jobsInFull } from './plan-jobs.ts';
 import { machineFact, needsInFull, settingsFact, settingsToPaste, volumeCheck } from './plan-order.ts';
+import { carriesText, hasOwnNodes, leftOutFact } from './plan-reach.ts';
 import { stepsTable, volumeTable, whatMoneyBuys } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
 
 const SUBJECT = 'Capacity plan';
+const SHORT_STEPS = 3;
 
 export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions): Blocks {
   if (!Object.hasOwn(plan, 'order')) return describeWithoutOrder(plan);
   const decided = { subject: SUBJECT, ...decision(plan) };
   const warnings = list(plan.warnings.map((text) => ({ mark: 'warning', text })));
   const [cluster, database] = [['Cluster', clusterInShort(plan)] as const, databaseInShort(plan)];
+  const counted = [...(plan.contents ? contentsFacts(plan.contents) : []), jobsFact(plan), leftOutFact(plan)];
   if (summary) {
+    const hasRoom = plan.contents === undefined && plan.jobsFit === undefined;
     return [
       answer({ ...decided, second: decided.verdict === 'pass' ? undefined : decided.second, figures: [] }),
       table(volumeTable(plan)),
-      facts([cluster, ['Database', database], disksFact(plan), machineFact(plan), settingsFact(plan)]),
+      facts([cluster, ['Database', database], ...counted, disksFact(plan), machineFact(plan), settingsFact(plan)]),
       // One screen has no room for both.
-      plan.warnings.length > 0 ? warnings : stepsTable(plan),
-      volumeCheck(plan),
+      plan.warnings.length > 0 ? warnings : hasRoom && stepsTable(plan, SHORT_STEPS),
+      volumeCheck(plan, true),
     ];
   }
   const about = joined([plan.source, countOf(plan.members, 'member'), `planned on ${plan.horizon.from}`]);
   return [
     answer({ ...decided, about, next: [holdsForText(plannedCluster(plan)) ?? []].flat() }),
     inMarkdown(facts([cluster, ['Database of etcd', database]])),
+    facts(counted),
     warnings,
     paragraph(paceText(plan)),
+    jobsInFull(plan),
+    plan.contents && contentsInFull(plan.contents),
     needsInFull(plan),
     settingsToPaste(plan),
     diskChoice(plan),
@@ -73,7 +82,7 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
       plan.horizon.months > 0 && chart('months-chart', () => monthsChart(plan)),
       paragraph(maintenanceText(plan)),
     ),
-    contents(plan),
+    plan.contents ? folded('The objects and writes that the plan counts on', table(kindsTable(plan))) : contents(plan),
     section(
       'What the plan rests on',
       list(inputsOf(plan)),
@@ -93,7 +102,7 @@ function plannedCluster({ cluster, target }: Plan): Plan['cluster'] {
 function clusterInShort(plan: Plan): string {
   const { nodes, pods } = plannedSize(plan);
   const { parameters, peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
-  const size = plan.profile !== undefined && plan.cluster?.nodes === undefined ? {} : { nodes, pods: Math.round(pods) };
+  const size = hasOwnNodes(plan) ? { nodes, pods: Math.round(pods) } : {};
   const today = plan.target && clusterText({ nodes: plan.nodes, pods: Math.round(plan.pods) });
   const write =
     leastWriteMs && `a round trip of ${formatMs(peerRttMs)}, so a write takes at least ${formatMs(leastWriteMs)}`;
@@ -176,8 +185,8 @@ function rangeText({ low, high }: Estimate, format: (value: number) => string): 
 }
 
 /** Empty if it would only repeat the figure. */
-function rangeAside(range: Estimate, format: (value: number) => string, unit = ''): string {
-  return format(range.low) === format(range.high) ? '' : ` (${rangeText(range, format)}${unit})`;
+function rangeAside(range: Estimate, format: (value: number) => string): string {
+  return format(range.low) === format(range.high) ? '' : ` (${rangeText(range, format)})`;
 }
 
 function planHeadline(plan: Plan): string {
@@ -185,21 +194,6 @@ function planHeadline(plan: Plan): string {
   const who =
     size.nodes === 0 ? 'This cluster needs' : `${countOf(size.nodes, 'node')} and ${countOf(size.pods, 'pod')} need`;
   return `${who} an etcd database of about ${formatBytes(databaseBytes.value)}${rangeAside(databaseBytes, formatBytes)}.`;
-}
-
-/** Only a run shows that etcd stands a load. The other limits are computed. */
-function carriesText(plan: Plan): string | undefined {
-  const { nodes, pods, limit } = plan.carries;
-  if (nodes.value === 0 || (limit !== 'load' && chosenIn(plan)?.verdict !== 'pass')) return undefined;
-  const round = (value: number): string => formatCount(roughly(value));
-  const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods of this kind${rangeAside(nodes, round, ' nodes')}`;
-  const untested = 'No load of that size was tested.';
-  return {
-    load: `This disk and cluster carry ${size}: with more, they miss the latency objective of the run.`,
-    disk: `This volume falls below the minimum at ${size}. ${untested}`,
-    database: `The database becomes too large at ${size}. ${untested}`,
-    kubernetes: `By size alone, the database fits up to the ${round(nodes.value)} nodes of this kind that Kubernetes supports. ${untested}`,
-  }[limit];
 }
 
 const bytesPerS = (value: number): string => `${formatBytes(value)}/s`;

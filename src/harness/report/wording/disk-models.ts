@@ -17,7 +17,12 @@ const FIT: Wording<FitRuling, string> = {
   undecided: ({ check }) => checkText(check),
   'below-recommended': ({ measured, needed, unit }) =>
     `it has ${formatCheck(measured, unit)}, and ${formatCheck(needed, unit)} are recommended`,
+  'unknown-savings': ({ measured, needed, unit }) =>
+    `its ${formatCheck(measured, unit)} are enough if it saves up unused ones for a burst, which is unknown; otherwise it needs ${formatCheck(needed, unit)}`,
 };
+
+/** For a disk that would pass if the cluster were within the limits of Kubernetes and etcd. */
+export const BEYOND_LIMITS = 'it has what is computed, but nothing shows that this is enough for such a cluster';
 
 export function fitText(ruling: FitRuling): string {
   return worded(FIT, ruling, undefined);

@@ -345,8 +345,26 @@ const LoadObjectsSchema = storedObject({
       createsPerS: z.number().nonnegative(),
       /** Nothing deletes what the load creates. */
       isKept: z.boolean(),
+      /** Of the created ones, if it is neither all nor none. */
+      keptShare: z.number().nonnegative().optional(),
     }),
   ),
+  /** What CI jobs have of those. Of a finished part, there would be `count`, but no more than `most` stay for `keptS`. */
+  jobs: storedObject({
+    atOnce: count,
+    keptS: z.number().nonnegative().optional(),
+    isSizeAssumed: z.boolean().optional(),
+    parts: z.array(
+      storedObject({
+        count: z.number().nonnegative(),
+        valueBytes: z.number().nonnegative(),
+        updatesPerS: z.number().nonnegative(),
+        createsPerS: z.number().nonnegative(),
+        isFinished: z.boolean().optional(),
+        most: count.optional(),
+      }),
+    ),
+  }).optional(),
   burstFactor: z.number().nonnegative(),
 });
 export type LoadObjects = z.infer<typeof LoadObjectsSchema>;

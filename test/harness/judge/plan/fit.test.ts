@@ -23,12 +23,13 @@ const limited = (iops: number, mibPerS: number): DiskModel => ({
 
 const LOAD = { ...IDLE_CLUSTER, writesPerS: 600, walBytesPerS: 1e6, pods: 150_000, burstFactor: 3 };
 /** For a volume of which it is unknown what it saves up, and for one that saves up a second. */
-const [NEED, { minimum: LEAST }] = [diskNeed(LOAD), diskNeed(LOAD, 1)];
+const [NEED, SAVING] = [diskNeed(LOAD), diskNeed(LOAD, 1)];
+const LEAST = SAVING.minimum;
 
 it.each([
   [NEED.iops, NEED.mibPerS, 10, 'pass'],
-  [NEED.iops - 1, NEED.mibPerS, 10, 'inconclusive'],
-  [NEED.iops, NEED.mibPerS - 1, 10, 'inconclusive'],
+  [SAVING.iops - 1, NEED.mibPerS, 10, 'inconclusive'],
+  [NEED.iops, SAVING.mibPerS - 1, 10, 'inconclusive'],
   [NEED.iops, NEED.mibPerS, 9, 'inconclusive'],
   // It may save up more than is assumed.
   [LEAST.iops, LEAST.mibPerS, 10, 'inconclusive'],
@@ -53,6 +54,17 @@ it.each([
   expect([judged.verdict, mayCarry(judged)]).toEqual([verdict, verdict !== 'fail']);
 });
 
+it.each([
+  [NEED.iops - 1, undefined, 'unknown-savings', true],
+  [SAVING.iops, undefined, 'unknown-savings', true],
+  [SAVING.iops - 1, undefined, 'below-recommended', false],
+  [NEED.iops - 1, 0, 'below-recommended', false],
+])('a product with %i IOPS that saves up %s s lacks them only if that is known: %s', (iops, savedS, id, may) => {
+  const model = { ...limited(iops, NEED.mibPerS), confidence: 'high' as const, ...(savedS !== undefined && { savedS }) };
+  const judged = judgeFit(model, LOAD);
+  expect([judged.verdict, judged.ruling.id, mayCarry(judged)]).toEqual(['inconclusive', id, may]);
+});
+
 it('counts burst credits only while the usual load leaves them full', () => {
   const gp2 = findDiskModel('gp2:80GiB');
   expect([IDLE_CLUSTER, LOAD].map((load) => judgeFit(gp2, load).verdict)).toEqual(['pass', 'fail']);
@@ -60,10 +72,10 @@ it('counts burst credits only while the usual load leaves them full', () => {
 
 it('tells how far a cluster can grow until a disk misses its minimum', () => {
   const gp3 = findDiskModel('gp3');
-  const factor = growthFactor(gp3, LOAD)!;
+  const factor = growthFactor(gp3, (by) => grownLoad(LOAD, by))!;
   const [before, after] = [0.95, 1.05].map((share) => diskNeed(grownLoad(LOAD, share * factor), 1).minimum.iops);
   expect([before! <= 3000, after! > 3000]).toEqual([true, true]);
-  expect(growthFactor(findDiskModel('hdd'), LOAD)).toBe(0);
+  expect(growthFactor(findDiskModel('hdd'), () => LOAD)).toBe(0);
 });
 
 it('prefers a disk that is probably fast enough to one that is probably too slow', () => {

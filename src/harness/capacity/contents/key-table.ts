@@ -1,0 +1,57 @@
+/** Two numbers for each of millions of keys. It keeps a hash of 64 bits in place of each key, which would take ten times the memory. */
+import type { ByteString } from '../../../common/base/bytes.ts';
+
+/** Both halves of the hash, and the two numbers. */
+const SLOT_WORDS = 4;
+/** Only one part at a time is copied when it grows. */
+const PARTS = 64;
+const FIRST_SLOTS = 64;
+const MOST_FULL_SHARE = 0.8;
+const GROWTH = 1.5;
+
+export class KeyTable {
+  readonly #parts = Array.from({ length: PARTS }, () => ({
+    words: new Uint32Array(SLOT_WORDS * FIRST_SLOTS),
+    keys: 0,
+  }));
+
+  /** Zeros for a new key. The numbers can be changed until the next call. */
+  numbersOf(key: ByteString): Uint32Array {
+    let [place, check] = [0x811c9dc5, 0x9e3779b9];
+    for (let i = 0; i < key.length; i++) {
+      place = stirred(place ^ key.charCodeAt(i), 0x85ebca6b);
+      check = stirred(check ^ key.charCodeAt(i), 0xc2b2ae35);
+    }
+    // An empty slot has a check of zero.
+    [place, check] = [stirred(place, 0x21f0aaad) >>> 0, check >>> 0 || 1];
+    const part = this.#parts[check % PARTS]!;
+    if (SLOT_WORDS * part.keys >= MOST_FULL_SHARE * part.words.length) part.words = enlarged(part.words);
+    const { words } = part;
+    const at = slotIn(words, place, check);
+    if (words[at + 1] === 0) part.keys++;
+    [words[at], words[at + 1]] = [place, check];
+    return words.subarray(at + 2, at + SLOT_WORDS);
+  }
+}
+
+function stirred(hash: number, factor: number): number {
+  const product = Math.imul(hash, factor);
+  return product ^ (product >>> 15);
+}
+
+/** The slot with this hash, or else the empty one for it. */
+function slotIn(words: Uint32Array, place: number, check: number): number {
+  let at = SLOT_WORDS * (place % (words.length / SLOT_WORDS));
+  while (words[at + 1] !== 0 && (words[at] !== place || words[at + 1] !== check)) at = (at + SLOT_WORDS) % words.length;
+  return at;
+}
+
+function enlarged(words: Uint32Array): Uint32Array<ArrayBuffer> {
+  const larger = new Uint32Array(SLOT_WORDS * Math.ceil((GROWTH * words.length) / SLOT_WORDS));
+  for (let from = 0; from < words.length; from += SLOT_WORDS) {
+    if (words[from + 1] === 0) continue;
+    const to = slotIn(larger, words[from]!, words[from + 1]!);
+    for (let i = 0; i < SLOT_WORDS; i++) larger[to + i] = words[from + i]!;
+  }
+  return larger;
+}

@@ -1,0 +1,50 @@
+/** Which namespaces of a running etcd have most objects of a kind. It only counts, and halves the fullest range of namespaces each time. */
+import { type ByteString, prefixEnd } from '../../../common/base/bytes.ts';
+import type { ControlClient } from '../../cluster/control/index.ts';
+import type { Kind } from '../../cluster/kinds.ts';
+import { rangeBelow, type Store } from '../store.ts';
+
+type Ranges = Pick<ControlClient, 'range'>;
+
+/** One page, as in the search for the prefix. */
+const MOST_NAMESPACES = 2_000;
+/** For each kind. Eleven find the one namespace that has most of it. */
+const MOST_COUNTS = 24;
+const MOST_FOUND = 2;
+
+/** In the order of the keys of their objects. */
+export async function namespacesIn(control: Ranges, { kinds }: Store): Promise<ByteString[]> {
+  const prefix = kinds.find(({ name }) => name === 'namespaces')?.prefix;
+  if (prefix === undefined) return [];
+  const page = { ...rangeBelow(prefix), limit: MOST_NAMESPACES, keysOnly: true, serializable: true };
+  const directories = (await control.range(page)).kvs.map(({ key }) => `${key.slice(prefix.length)}/`);
+  return directories.sort().map((directory) => directory.slice(0, -1));
+}
+
+/** The objects from the first to the last of some namespaces. */
+export async function countIn(control: Ranges, { prefix }: Kind, names: readonly ByteString[]): Promise<number> {
+  const range = { key: `${prefix}${names[0]}/`, rangeEnd: prefixEnd(`${prefix}${names.at(-1)}/`) };
+  return (await control.range({ ...range, countOnly: true, serializable: true })).count;
+}
+
+/** Can be empty if the objects are spread evenly. */
+export async function fullestNamespaces(
+  control: Ranges,
+  kind: Kind,
+  all: readonly ByteString[],
+): Promise<ByteString[]> {
+  const found: ByteString[] = [];
+  const open = all.length === 0 ? [] : [{ names: all, count: kind.count }];
+  for (let counts = 0; counts < MOST_COUNTS && found.length < MOST_FOUND;) {
+    const { names = [], count = 0 } = open.sort((a, b) => a.count - b.count).pop() ?? {};
+    if (count <= 0) break;
+    if (names.length === 1) found.push(names[0]!);
+    else {
+      const half = names.slice(0, names.length >> 1);
+      const inHalf = await countIn(control, kind, half);
+      counts++;
+      open.push({ names: half, count: inHalf }, { names: names.slice(half.length), count: count - inHalf });
+    }
+  }
+  return found;
+}

@@ -1,0 +1,120 @@
+/** What fills a running etcd, estimated from its counts, a sample of its objects and some seconds of its writes. It reads no further value. */
+import type { KeyValue } from '../../../common/api/index.ts';
+import type { ControlClient } from '../../cluster/control/index.ts';
+import { sum } from '../../results/stats/index.ts';
+import type { Contents } from '../document.ts';
+import { resourceOfPath } from '../resources.ts';
+import { placeOfKey, type Store } from '../store.ts';
+import { countIn, fullestNamespaces, namespacesIn } from './namespaces.ts';
+import { bytesOf, contentsOf, type KindUse, largest } from './summary.ts';
+import { type Tally, useIn } from './tally.ts';
+import { isEncrypted } from './writer.ts';
+
+/** Only so many kinds are counted by namespace. */
+const MOST_KINDS = 5;
+const MOST_WRITTEN_NAMESPACES = 2;
+
+/** What is kept of some objects of a kind. */
+export interface Sample {
+  count: number;
+  readonly lengths: number[];
+  keyBytes: number;
+  encrypted: number;
+  hasNamespaces: boolean;
+}
+
+/** The objects of the sample tell the writer of a kind only if nobody writes it during the watch. */
+export function addToSample(sample: Sample, { key, value }: KeyValue, store: Store, tally: Tally, kind: string): void {
+  sample.lengths.push(value.length);
+  sample.keyBytes += key.length;
+  sample.encrypted += Number(isEncrypted(value));
+  sample.hasNamespaces ||= placeOfKey(key, store).namespace !== undefined;
+  if (store.isKubernetes) tally.kindOf(kind).writers.add(value, Number.EPSILON);
+}
+
+export interface Seen {
+  readonly store: Store;
+  readonly samples: ReadonlyMap<string, Sample>;
+  /** The writes of the watch. */
+  readonly tally: Tally;
+  readonly watchedS: number;
+  /** The age of the history; undefined if it was never compacted. */
+  readonly historyS: number | undefined;
+}
+
+export interface FileUse {
+  readonly fileBytes: number;
+  readonly inUseBytes: number;
+}
+
+export async function runningContents(
+  control: Pick<ControlClient, 'range'>,
+  seen: Seen,
+  file: FileUse,
+): Promise<Contents> {
+  const { store, samples, tally, watchedS, historyS } = seen;
+  const sampled = (sample: Sample | undefined, total: (sample: Sample) => number): number =>
+    sample?.lengths.length ? (sample.count * total(sample)) / sample.lengths.length : 0;
+  const liveOf = (sample: Sample | undefined): number =>
+    sampled(sample, ({ keyBytes, lengths }) => keyBytes + sum(lengths));
+  // Neither estimate can be more than the file has room for.
+  const liveBytes = sum([...samples.values()], liveOf);
+  const liveFactor = Math.min(1, file.inUseBytes / Math.max(1, liveBytes));
+  const writtenBytes = Math.max(1, sum([...tally.kinds.values()], bytesOf));
+  const historyFactor = Math.min(
+    (historyS ?? Infinity) / watchedS,
+    Math.max(0, file.inUseBytes - liveBytes) / writtenBytes,
+  );
+  const kinds = new Map<string, KindUse>();
+  for (const name of new Set([...samples.keys(), ...tally.kinds.keys()])) {
+    const [sample, written] = [samples.get(name), tally.kindOf(name)];
+    kinds.set(name, {
+      count: sample?.count ?? 0,
+      liveBytes: liveFactor * liveOf(sample),
+      historyBytes: historyFactor * bytesOf(written),
+      encrypted: Math.round(sampled(sample, ({ encrypted }) => encrypted)),
+      namespaces: new Map(),
+      writers: written.writers,
+    });
+  }
+  await countByNamespace(control, seen, kinds, historyFactor);
+  return contentsOf(kinds, {
+    fileBytes: file.fileBytes,
+    freeBytes: file.fileBytes - file.inUseBytes,
+    watchedS,
+    rewritten: tally.rewritten(),
+    isKubernetes: store.isKubernetes,
+    isCompacted: historyS !== undefined,
+  });
+}
+
+/** Fills in the namespaces in which one of the largest kinds has most objects or most writes. */
+async function countByNamespace(
+  control: Pick<ControlClient, 'range'>,
+  { store, samples, tally }: Seen,
+  kinds: ReadonlyMap<string, KindUse>,
+  historyFactor: number,
+): Promise<void> {
+  const counted = largest(new Map([...kinds].filter(([name]) => samples.get(name)?.hasNamespaces)), MOST_KINDS).map(
+    ([name, use]) => ({
+      use,
+      written: tally.kindOf(name).namespaces,
+      paths: store.kinds.filter((kind) => resourceOfPath(kind.name) === name),
+    }),
+  );
+  const all = counted.length === 0 ? [] : await namespacesIn(control, store);
+  const names = new Set(
+    counted.flatMap(({ written }) => largest(written, MOST_WRITTEN_NAMESPACES).map(([name]) => name)),
+  );
+  for (const path of counted.flatMap(({ paths }) => paths)) {
+    for (const name of await fullestNamespaces(control, path, all)) names.add(name);
+  }
+  for (const { use, written, paths } of counted) {
+    for (const name of names) {
+      const part = useIn(use.namespaces, name);
+      for (const path of paths) part.count += await countIn(control, path, [name]);
+      part.liveBytes = use.liveBytes * Math.min(1, part.count / use.count);
+      part.historyBytes = historyFactor * bytesOf(useIn(written, name));
+    }
+  }
+}

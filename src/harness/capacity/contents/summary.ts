@@ -1,0 +1,50 @@
+/** What a plan stores about the contents of a file: the totals, the largest kinds and namespaces, and the remedies. */
+import { remediesForFile } from '../../judge/plan/index.ts';
+import { sum } from '../../results/stats/index.ts';
+import type { Contents } from '../document.ts';
+import { type KindTally, type Use, useIn } from './tally.ts';
+
+/** No more can have a twentieth of the file each. */
+const MOST_ROWS = 20;
+
+export type KindUse = Omit<KindTally, 'valueBytes'>;
+
+interface File extends Pick<Contents, 'fileBytes' | 'freeBytes' | 'watchedS' | 'rewritten'> {
+  readonly isKubernetes: boolean;
+  readonly isCompacted: boolean;
+}
+
+export function contentsOf(all: ReadonlyMap<string, KindUse>, { isKubernetes, isCompacted, ...file }: File): Contents {
+  const namespaces = new Map<string, Use>();
+  for (const [name, use] of [...all.values()].flatMap((kind) => [...kind.namespaces])) {
+    const whole = useIn(namespaces, name);
+    for (const figure of ['count', 'liveBytes', 'historyBytes'] as const) whole[figure] += use[figure];
+  }
+  const kinds = largest(all).map(([name, { count, liveBytes, historyBytes, ...kind }]) => {
+    const [first] = largest(kind.namespaces);
+    const namespace = first && { name: first[0], bytes: bytesOf(first[1]) };
+    return { name, count, liveBytes, historyBytes, namespace, writer: kind.writers.main() };
+  });
+  const total = (figure: 'liveBytes' | 'historyBytes' | 'encrypted'): number =>
+    sum([...all.values()], (kind) => kind[figure]);
+  const totals = { liveBytes: total('liveBytes'), historyBytes: total('historyBytes'), encrypted: total('encrypted') };
+  return {
+    ...file,
+    ...totals,
+    kinds,
+    namespaces: largest(namespaces).map(([name, use]) => ({ name, ...use })),
+    remedies: remediesForFile({ ...file, ...totals, kinds, isKubernetes, isCompacted }),
+  };
+}
+
+export function bytesOf({ liveBytes, historyBytes }: Use): number {
+  return liveBytes + historyBytes;
+}
+
+/** By their names, the largest first. */
+export function largest<Of extends Use>(uses: ReadonlyMap<string, Of>, most = MOST_ROWS): [string, Of][] {
+  return [...uses]
+    .filter(([, use]) => bytesOf(use) > 0)
+    .sort((a, b) => bytesOf(b[1]) - bytesOf(a[1]))
+    .slice(0, most);
+}

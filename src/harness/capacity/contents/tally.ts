@@ -1,0 +1,131 @@
+/** Adds up writes in their order, by kind and by namespace: what is still live, what became history, and which objects were rewritten most. */
+import type { ByteString } from '../../../common/base/bytes.ts';
+import type { Contents } from '../document.ts';
+import { placeOfKey, type Place, type Store } from '../store.ts';
+import { KeyTable } from './key-table.ts';
+import { isEncrypted, Writers } from './writer.ts';
+
+/** Bytes are those of keys and values. */
+export interface Use {
+  count: number;
+  liveBytes: number;
+  historyBytes: number;
+}
+
+export interface KindTally extends Use {
+  /** Of the live objects. */
+  valueBytes: number;
+  encrypted: number;
+  readonly namespaces: Map<string, Use>;
+  readonly writers: Writers;
+}
+
+interface Rewritten {
+  readonly place: Place;
+  readonly writers: Writers;
+  writes: number;
+  valueBytes: number;
+}
+
+const MOST_REWRITTEN = 10;
+/** Enough to tell the controller of an object from those who wrote it once. */
+const MOST_VALUES_OF_OBJECT = 20;
+/** The name of a token can be the token. Source: OpenShift before 4.6, oauthaccesstokens. */
+const SECRET_NAMES = /token/i;
+
+export class Tally {
+  readonly kinds = new Map<string, KindTally>();
+  readonly #store: Pick<Store, 'root' | 'isKubernetes'>;
+  readonly #keys = new KeyTable();
+  readonly #rewritten = new Map<ByteString, Rewritten>();
+  /** No object with fewer rewritten bytes is among them. */
+  #leastBytes = 0;
+  readonly #strideBytes: number;
+  #unreadBytes = 0;
+
+  /** The writers of a kind are read from one value in every `strideBytes`, because reading all would take minutes. */
+  constructor(store: Pick<Store, 'root' | 'isKubernetes'>, strideBytes = 0) {
+    this.#store = store;
+    this.#strideBytes = strideBytes;
+  }
+
+  kindOf(name: string): KindTally {
+    let kind = this.kinds.get(name);
+    if (kind === undefined) {
+      kind = { ...noUse(), valueBytes: 0, encrypted: 0, namespaces: new Map(), writers: new Writers() };
+      this.kinds.set(name, kind);
+    }
+    return kind;
+  }
+
+  /** A deletion has no value. Returns the name of the kind. */
+  add(key: ByteString, value: Uint8Array | undefined): string {
+    const place = placeOfKey(key, this.#store);
+    const kind = this.kindOf(place.kind);
+    // The state of a key is 0 if it does not exist, or else its length plus one, and a last bit for encryption.
+    const numbers = this.#keys.numbersOf(key);
+    const before = numbers[0]!;
+    const after = value === undefined ? 0 : 2 * (value.length + 1) + Number(isEncrypted(value));
+    const [oldBytes, newBytes] = [storedBytes(key, before), storedBytes(key, after)];
+    const added = Math.sign(after) - Math.sign(before);
+    for (const use of place.namespace === undefined ? [kind] : [kind, useIn(kind.namespaces, place.namespace)]) {
+      use.count += added;
+      use.liveBytes += newBytes - oldBytes;
+      use.historyBytes += oldBytes + (value === undefined ? key.length : 0);
+    }
+    kind.valueBytes += newBytes - oldBytes - added * key.length;
+    kind.encrypted += (after & 1) - (before & 1);
+    numbers[0] = after;
+    if (value === undefined || !this.#store.isKubernetes) return place.kind;
+    this.#unreadBytes += newBytes;
+    if (this.#unreadBytes >= this.#strideBytes) {
+      const restBytes = this.#unreadBytes % this.#strideBytes || 0;
+      kind.writers.add(value, this.#unreadBytes - restBytes);
+      this.#unreadBytes = restBytes;
+    }
+    if (place.name !== undefined) this.#rank(key, place, ++numbers[1]!, value);
+    return place.kind;
+  }
+
+  #rank(key: ByteString, place: Place, writes: number, value: Uint8Array): void {
+    const all = this.#rewritten;
+    const known = all.get(key);
+    const one = known ?? { place, writes, valueBytes: value.length };
+    if (known === undefined && rewrittenBytes(one) <= this.#leastBytes) return;
+    const writers = known?.writers ?? new Writers();
+    if (writers.values < MOST_VALUES_OF_OBJECT) writers.add(value, 1);
+    all.set(key, { place, writes, valueBytes: value.length, writers });
+    if (all.size <= MOST_REWRITTEN) return;
+    const [least, next] = [...all].sort((a, b) => rewrittenBytes(a[1]) - rewrittenBytes(b[1]));
+    all.delete(least![0]);
+    this.#leastBytes = rewrittenBytes(next![1]);
+  }
+
+  /** Those with the most bytes first. */
+  rewritten(): Contents['rewritten'] {
+    return [...this.#rewritten.values()]
+      .sort((a, b) => rewrittenBytes(b) - rewrittenBytes(a))
+      .map(({ place: { name, ...place }, writers, ...figures }) => ({
+        ...place,
+        name: SECRET_NAMES.test(place.kind) ? undefined : name,
+        ...figures,
+        writer: writers.main(),
+      }));
+  }
+}
+
+export function useIn(uses: Map<string, Use>, name: string): Use {
+  return uses.get(name) ?? uses.set(name, noUse()).get(name)!;
+}
+
+function noUse(): Use {
+  return { count: 0, liveBytes: 0, historyBytes: 0 };
+}
+
+function storedBytes(key: ByteString, state: number): number {
+  return state === 0 ? 0 : key.length + (state >>> 1) - 1;
+}
+
+function rewrittenBytes({ writes, valueBytes }: Pick<Rewritten, 'writes' | 'valueBytes'>): number {
+  return (writes - 1) * valueBytes;
+}

@@ -1,0 +1,94 @@
+/** Reads the objects of a cluster from a backup, or from the database file of a stopped member. */
+import { createRevisionOf, keyOf, valueOf } from '../../common/api/key-value.ts';
+import { mainOf } from '../../common/api/revision-key.ts';
+import type { DiskFile } from '../../common/base/disk.ts';
+import { OperationError } from '../../common/base/errors.ts';
+import { readBolt, type BoltReader } from '../../common/bolt/reader.ts';
+import { storedRevisions } from '../../common/bolt/revisions.ts';
+import { kubernetesPrefixOf } from '../cluster/key-prefix.ts';
+import { formatSeconds } from '../results/run/index.ts';
+import { COMPACT_EVERY_S, meanHistoryS } from './cluster.ts';
+import { contentsOf } from './contents/summary.ts';
+import { Tally } from './contents/tally.ts';
+import type { Observed, ObservedKind } from './observed.ts';
+import { firstDirectory, kindOfKey, MOST_KINDS, NO_KEYS, retentionOf, type Store } from './store.ts';
+
+const NO_RATES =
+  'A backup without Kubernetes does not tell how often its keys are written: use --endpoints to measure that.';
+/** A kind with a hundredth of the file gets some dozens of them. */
+const VALUES_READ_FOR_WRITERS = 5_000;
+const NO_WRITES = { updates: 0, creates: 0, bytes: 0 };
+
+/** An empty root stands for keys that have no kinds. */
+function storedRoot(bolt: BoltReader, given: string | undefined): Pick<Store, 'root' | 'isKubernetes'> {
+  let root = given;
+  const names = new Set<string>();
+  for (const { kv } of storedRevisions(bolt)) {
+    const key = keyOf(kv);
+    const prefix = kubernetesPrefixOf(key);
+    if (prefix !== undefined) return { root: given ?? prefix, isKubernetes: true };
+    root ??= firstDirectory(key);
+    if (names.size <= MOST_KINDS) names.add(kindOfKey(key, root));
+  }
+  if (root === undefined) throw new OperationError(NO_KEYS);
+  return { root: names.size > MOST_KINDS ? '' : root, isKubernetes: false };
+}
+
+export function observeBackup(
+  file: Pick<DiskFile, 'read' | 'sizeBytes'>,
+  keyPrefix?: string,
+  compactEveryS = COMPACT_EVERY_S,
+): Observed {
+  const bolt = readBolt(file);
+  const store = storedRoot(bolt, keyPrefix);
+  let compactedAt = 0;
+  for (const { key, value } of bolt.entries('meta')) {
+    if (Buffer.from(key).toString('latin1') === 'finishedCompactRev') compactedAt = mainOf(value);
+  }
+  const [fileBytes, inUseBytes] = [file.sizeBytes(), bolt.inUseBytes()];
+  const tally = new Tally(store, inUseBytes / VALUES_READ_FOR_WRITERS);
+  const recent = new Map<string, typeof NO_WRITES>();
+  let hasPrefix = keyPrefix === undefined;
+  for (const { main, isTombstone, kv } of storedRevisions(bolt)) {
+    const [key, value] = [keyOf(kv), isTombstone ? undefined : valueOf(kv)];
+    // etcdutl marks a revision without a key, with --bump-revision.
+    if (key === '') continue;
+    hasPrefix ||= key.startsWith(keyPrefix!);
+    const kind = tally.add(key, value);
+    if (value === undefined || main <= compactedAt) continue;
+    const writes = recent.get(kind) ?? recent.set(kind, { ...NO_WRITES }).get(kind)!;
+    writes[createRevisionOf(kv) === main ? 'creates' : 'updates']++;
+    writes.bytes += value.length;
+  }
+  if (!hasPrefix) throw new OperationError(`it has no keys below ${keyPrefix}: check --etcd-prefix`);
+  const { isKubernetes } = store;
+  const { retention, warnings } = retentionOf(compactedAt === 0 ? undefined : Infinity);
+  // Only kube-apiserver's compactions tell how old the history is.
+  const historyS = isKubernetes && compactedAt > 0 ? meanHistoryS(compactEveryS) : undefined;
+  const span = `${formatSeconds(compactEveryS)} to ${formatSeconds(2 * compactEveryS)}`;
+  return {
+    ...(!isKubernetes && { retention, warnings: [...warnings, NO_RATES] }),
+    source: historyS ? `a backup of etcd, with the writes of its last ${span}` : 'a backup of etcd',
+    present: { fileBytes },
+    sizeSpread: 1.05,
+    rateSpread: 1.35,
+    kinds: [...tally.kinds].map(([name, { count, valueBytes }]): ObservedKind => {
+      const { updates, creates, bytes } = recent.get(name) ?? NO_WRITES;
+      return {
+        name,
+        count,
+        valueBytes: count === 0 ? undefined : valueBytes / count,
+        writeBytes: bytes / (updates + creates) || undefined,
+        updatesPerS: historyS && updates / historyS,
+        createsPerS: historyS && creates / historyS,
+      };
+    }),
+    contents: contentsOf(tally.kinds, {
+      fileBytes,
+      freeBytes: fileBytes - inUseBytes,
+      rewritten: tally.rewritten(),
+      isKubernetes,
+      isCompacted: compactedAt > 0,
+    }),
+  };
+}

@@ -1,0 +1,76 @@
+/** How far a cluster can grow. It is resized for that, so what it has only once does not grow, and every start gives the same answer. */
+import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
+import { KUBERNETES_MOST, MOST_DATABASE_BYTES } from '../judge/plan/index.ts';
+import { scaled, type Cluster } from './cluster.ts';
+import type { ClusterNeeds, Estimate, Plan } from './document.ts';
+import { estimate, times } from './estimate.ts';
+import { databaseOf, type Overhead } from './needs.ts';
+
+const CURVE_POINTS = 24;
+/** Source: assumed; how much sooner or later a volume may reach its limit. */
+const VOLUME_SPREAD = 1.5;
+
+type Limit = { readonly growth: Estimate; readonly limit: Plan['carries']['limit'] };
+
+/** What ends the growth first, with etcd's largest quota. `provenLoad` is in relation to this cluster. */
+export function carriedSize(
+  cluster: Cluster,
+  overhead: Overhead,
+  { disks, order, quotaBytes }: ClusterNeeds,
+  provenLoad: readonly [number, number] | undefined,
+): Plan['carries'] {
+  const { nodes, pods } = cluster;
+  const database = growthUntil(cluster, overhead, MOST_DATABASE_BYTES);
+  const limits: Limit[] = [{ growth: database, limit: 'database' }];
+  if (nodes > 0 && cluster.hasKubernetes !== false) {
+    const value = Math.min(KUBERNETES_MOST.nodes / nodes, KUBERNETES_MOST.pods / pods);
+    const growth = { value, low: Math.min(value, database.low), high: value, because: [KUBERNETES_MOST.source] };
+    limits.push({ growth, limit: 'kubernetes' });
+  }
+  if (provenLoad !== undefined) {
+    const [low, high] = provenLoad;
+    const because = ['The highest rate that met the latency objective of the run'];
+    limits.push({ growth: { value: Math.sqrt(low * high), low, high, because }, limit: 'load' });
+  }
+  if (order.volumeLimit !== undefined) {
+    const spread = { value: 1, low: 1 / VOLUME_SPREAD, high: VOLUME_SPREAD, because: [disks[0]!.text] };
+    limits.push({ growth: times(spread, order.volumeLimit.growthFactor), limit: 'disk' });
+  }
+  const { growth, limit } = limits.reduce((least, one) => (one.growth.value < least.growth.value ? one : least));
+  // The plan raises the quota when the high end of its estimate would set off the alert.
+  const inQuota = growthUntil(cluster, overhead, DEFAULT_THRESHOLDS.quotaFullShare.value * quotaBytes.value).low;
+  const isQuotaFirst = inQuota < growth.value && quotaBytes.value < DEFAULT_THRESHOLDS.quotaMax.value;
+  return {
+    nodes: times(growth, nodes),
+    pods: times(growth, pods),
+    limit,
+    ...(isQuotaFirst && { nodesInQuota: inQuota * nodes }),
+  };
+}
+
+export function sizeAt(cluster: Cluster, overhead: Overhead, factor: number): Estimate {
+  return estimate(databaseOf(scaled({ ...cluster, present: undefined }, factor), overhead));
+}
+
+/** How many times larger the cluster can be until its database has this size. */
+function growthUntil(cluster: Cluster, overhead: Overhead, bytes: number): Estimate {
+  const one = sizeAt(cluster, overhead, 1);
+  // The size is nearly linear, so two steps of the secant method are exact enough.
+  const factorFor = (end: 'value' | 'low' | 'high'): number =>
+    [1, 2].reduce((factor) => {
+      const growthBytes = sizeAt(cluster, overhead, factor)[end] - one[end];
+      return factor === 1 ? 1 : Math.max(0, 1 + ((bytes - one[end]) * (factor - 1)) / (growthBytes || factor - 1));
+    }, 2);
+  return { value: factorFor('value'), low: factorFor('high'), high: factorFor('low'), because: one.because };
+}
+
+/** From no cluster to one beyond the largest database, and at least to `leastFactor`. */
+export function curveOf(cluster: Cluster, overhead: Overhead, leastFactor: number): Plan['curve'] {
+  const most = Math.max(1.25 * growthUntil(cluster, overhead, MOST_DATABASE_BYTES).value, 1.1, 1.1 * leastFactor);
+  return Array.from({ length: CURVE_POINTS + 1 }, (_, i) => {
+    const factor = (most * i) / CURVE_POINTS;
+    const { low, value, high } = sizeAt(cluster, overhead, factor);
+    const [nodes, pods] = [Math.round(factor * cluster.nodes), Math.round(factor * cluster.pods)];
+    return { nodes, pods, lowBytes: low, bytes: value, highBytes: high };
+  });
+}

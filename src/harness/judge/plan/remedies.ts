@@ -1,0 +1,81 @@
+/** What frees the large items of a database file that was read. */
+import type { Ruling } from '../ruling.ts';
+
+/** Source: assumed; less than this share of the database, or so few bytes, are not worth a sentence. */
+const LEAST_SAVING = { share: 0.05, bytes: 20e6 };
+
+export function isWorthSaving(savesBytes: number, databaseBytes: number): boolean {
+  return savesBytes > Math.max(LEAST_SAVING.bytes, LEAST_SAVING.share * databaseBytes);
+}
+
+export const REMEDY_IDS = [
+  'defragment',
+  'compact',
+  'compact-sooner',
+  'fewer-writes',
+  'move-events',
+  'prune-tekton',
+  'prune-argo',
+  'prune-jobs',
+  'fewer-replicasets',
+  'fewer-releases',
+  'fewer-objects',
+] as const;
+
+/** Where objects are to be deleted, nobody knows how many can go: `savesBytes` is then all of them. */
+export type Remedy = Ruling<(typeof REMEDY_IDS)[number], { savesBytes: number; kind?: string | undefined }>;
+
+interface Kind {
+  readonly name: string;
+  readonly liveBytes: number;
+  readonly historyBytes: number;
+  readonly writer?: string | undefined;
+}
+
+interface File {
+  readonly fileBytes: number;
+  readonly freeBytes: number;
+  readonly historyBytes: number;
+  readonly kinds: readonly Kind[];
+  readonly isKubernetes: boolean;
+  readonly isCompacted: boolean;
+}
+
+const BY_KIND = new Map<string, Remedy['id']>([
+  ['events', 'move-events'],
+  ['pipelineruns.tekton.dev', 'prune-tekton'],
+  ['taskruns.tekton.dev', 'prune-tekton'],
+  ['workflows.argoproj.io', 'prune-argo'],
+  ['jobs', 'prune-jobs'],
+  ['replicasets', 'fewer-replicasets'],
+]);
+
+/** The one that frees most comes first. */
+export function remediesForFile({
+  fileBytes,
+  freeBytes,
+  historyBytes,
+  kinds,
+  isKubernetes,
+  isCompacted,
+}: File): Remedy[] {
+  const forObjects = ({ name, writer = '' }: Kind): Remedy['id'] => {
+    if (!isKubernetes) return 'fewer-objects';
+    return name === 'secrets' && /^helm$/i.test(writer) ? 'fewer-releases' : (BY_KIND.get(name) ?? 'fewer-objects');
+  };
+  const all: Remedy[] = [
+    { id: 'defragment', savesBytes: freeBytes },
+    ...kinds.map((kind): Remedy => ({ id: forObjects(kind), kind: kind.name, savesBytes: kind.liveBytes })),
+  ];
+  // The age of a history that is never compacted is the fault, whoever wrote it.
+  if (!isCompacted) all.push({ id: 'compact', savesBytes: historyBytes });
+  else {
+    all.push(
+      ...kinds.map((kind): Remedy => ({ id: 'fewer-writes', kind: kind.name, savesBytes: kind.historyBytes / 2 })),
+    );
+    if (isKubernetes) all.push({ id: 'compact-sooner', savesBytes: historyBytes / 2 });
+  }
+  return all
+    .filter(({ savesBytes }) => isWorthSaving(savesBytes, fileBytes))
+    .sort((a, b) => b.savesBytes - a.savesBytes);
+}

@@ -1,0 +1,93 @@
+/** What fills the file of a backup or of a running etcd, who writes it, and what frees it. */
+import type { Contents } from '../../capacity/index.ts';
+import { countOf, formatBytes, formatCount, formatSeconds } from '../../results/run/index.ts';
+import { type Blocks, type DataTable, type Fact, list, note, paragraph, section, table } from '../blocks.ts';
+import { remedyText } from '../wording/remedies.ts';
+import { joined, roughly } from './parts.ts';
+
+const MOST_ROWS = 8;
+
+type Use = Contents['namespaces'][number];
+
+export function contentsFacts(contents: Contents): Fact[] {
+  const [first] = contents.kinds;
+  return [
+    ['File', splitText(contents)],
+    ['Largest', first && largestText(first)],
+  ];
+}
+
+function splitText({ liveBytes, historyBytes, freeBytes, watchedS }: Contents): string {
+  const split = `${formatBytes(liveBytes)} of objects, ${formatBytes(historyBytes)} of history, ${formatBytes(freeBytes)} of free pages`;
+  return watchedS === undefined ? split : `about ${split}`;
+}
+
+function largestText(kind: Contents['kinds'][number]): string {
+  const { name, liveBytes, historyBytes, writer } = kind;
+  const namespace = mainNamespace(kind);
+  const where = namespace && `mostly in the namespace ${namespace}`;
+  return joined([name, formatBytes(liveBytes + historyBytes), where, writer && `written by ${writer}`], ', ');
+}
+
+function mainNamespace({ namespace, liveBytes, historyBytes }: Contents['kinds'][number]): string | undefined {
+  return namespace !== undefined && 2 * namespace.bytes > liveBytes + historyBytes ? namespace.name : undefined;
+}
+
+export function contentsInFull(contents: Contents): Blocks {
+  const { fileBytes, liveBytes, historyBytes, freeBytes, encrypted, watchedS, kinds, namespaces, remedies } = contents;
+  const restBytes = Math.max(0, fileBytes - liveBytes - historyBytes - freeBytes);
+  const rest =
+    watchedS === undefined ? 'unused space within pages' : 'unused space within pages, or what the sample missed';
+  const cells = (use: Use): string[] => [
+    use.name,
+    formatCount(use.count),
+    ...[use.liveBytes, use.historyBytes].map(formatBytes),
+  ];
+  const columns = ['Count', 'Objects use', 'History uses'];
+  return section(
+    'What fills the database',
+    paragraph(
+      joined(
+        [
+          `The file of ${formatBytes(fileBytes)} has ${splitText(contents)}. The other ${formatBytes(restBytes)} are ${rest}.`,
+          encrypted > 0 && `Encrypted, and so only counted: ${countOf(encrypted, 'object')}.`,
+        ],
+        ' ',
+      ),
+    ),
+    table({
+      columns: ['Kind', ...columns, 'Mostly in', 'Writer'],
+      rows: kinds.slice(0, MOST_ROWS).map((kind) => [...cells(kind), mainNamespace(kind) ?? '–', kind.writer ?? '–']),
+    }),
+    table({ columns: ['Namespace', ...columns], rows: namespaces.slice(0, MOST_ROWS).map(cells) }),
+    table(rewrittenTable(contents)),
+    note(
+      watchedS === undefined
+        ? ''
+        : 'These are estimates from a sample, and namespaces count only the largest kinds. A backup tells it exactly: use --snapshot.',
+    ),
+    remedies.length > 0 && [
+      paragraph('What frees space, the most first. The file itself shrinks only with a defragmentation.'),
+      list(
+        remedies.map((remedy) => remedyText(remedy, kinds.find(({ name }) => name === remedy.kind)?.writer)),
+        'steps',
+      ),
+    ],
+  );
+}
+
+function rewrittenTable({ rewritten, watchedS }: Contents): DataTable {
+  const writes = watchedS === undefined ? 'Versions' : `Writes in ${formatSeconds(roughly(watchedS))}`;
+  return {
+    columns: ['Rewritten most', writes, 'Size', 'Writer'],
+    words: true,
+    rows: rewritten
+      .slice(0, MOST_ROWS)
+      .map(({ kind, namespace, name, writer = '–', ...one }) => [
+        joined([kind, joined([namespace, name], '/')], ' '),
+        formatCount(one.writes),
+        formatBytes(one.valueBytes),
+        writer,
+      ]),
+  };
+}

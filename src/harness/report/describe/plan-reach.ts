@@ -1,0 +1,88 @@
+/** How far a plan reaches: for which cluster and until when, what it leaves out, and where it was never tried. */
+import { chosenIn, type Plan, plannedSize } from '../../capacity/index.ts';
+import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import { type TriedLimit, untried } from '../../judge/plan/index.ts';
+import { countOf, formatBytes, formatCount, formatShare } from '../../results/run/index.ts';
+import type { Fact } from '../blocks.ts';
+import { worded, type Wording } from '../wording/wording.ts';
+import { joined, roughly } from './parts.ts';
+
+/** The nodes of a profile only stand in for a number that is not known. */
+export function hasOwnNodes(plan: Plan): boolean {
+  const isOfLoad = plan.profile !== undefined || plan.leftOut === 'all-but-load';
+  return plan.nodes > 0 && (!isOfLoad || (plan.cluster?.nodes ?? plan.target) !== undefined);
+}
+
+/** `until 2028-12, for 400 nodes and 2% growth a month` */
+export function askedText(plan: Plan): string {
+  const { horizon, growthPerMonth, jobs } = plan;
+  const nodes = hasOwnNodes(plan) && countOf(plannedSize(plan).nodes, 'node');
+  const who =
+    joined([nodes, jobs && !plan.target && `${countOf(jobs.atOnce, 'job')} at a time`], ' with ') || 'this load';
+  if (horizon.months * growthPerMonth === 0) return `for ${who}, without growth`;
+  return `until ${horizon.until.slice(0, 7)}, for ${who} and ${formatShare(growthPerMonth)} growth a month`;
+}
+
+const TRIED: Wording<TriedLimit, string> = {
+  nodes: ({ needed }) => countOf(needed, 'node'),
+  databaseBytes: ({ needed }) => `a database of ${formatBytes(needed)}`,
+  writesPerS: ({ needed }) => `${formatCount(needed)} writes a second`,
+};
+
+/** Undefined if the cluster stays within what was tried until the plan ends. */
+export function untriedText(plan: Plan): string | undefined {
+  const { nodes, databaseBytes, writesPerS } = plannedSize(plan);
+  const today = { nodes, databaseBytes: databaseBytes.value, writesPerS: writesPerS.value };
+  const limit = untried(today, (1 + plan.growthPerMonth) ** plan.horizon.months);
+  return limit && `This is extrapolated: no plan was tried beyond ${worded(TRIED, limit, undefined)}.`;
+}
+
+/** Undefined if the cluster stays within the limits of Kubernetes and etcd. */
+export function beyondText({ beyond, horizon, growthPerMonth }: Plan): string | undefined {
+  if (beyond === undefined) return undefined;
+  const { figure, most, day } = beyond;
+  const isDatabase = figure === 'databaseBytes';
+  const limit = isDatabase
+    ? `the ${formatBytes(DEFAULT_THRESHOLDS.quotaMax.value)} that etcd recommends as its largest quota`
+    : `the ${formatCount(most)} ${figure} that Kubernetes supports`;
+  const [who, remedy] = isDatabase ? ['database', 'Make it smaller, or split the cluster'] : ['cluster', 'Split it'];
+  if (day === horizon.from) return `${remedy}: the ${who} is too large for ${limit}.`;
+  return `${remedy} by ${day.slice(0, 7)}: at ${formatShare(growthPerMonth)} growth a month, the ${who} then gets too large for ${limit}.`;
+}
+
+export function leftOutFact({ leftOut, jobs, jobsFit }: Plan): Fact {
+  const measure = 'plan --snapshot FILE measures them';
+  const isPlainCi = jobsFit !== undefined && jobs?.pipeline === undefined && jobsFit.pruning === undefined;
+  const texts = {
+    operators: `operators and their custom resources, which can be most of a database; ${measure}`,
+    'all-but-load': isPlainCi
+      ? `all objects but those of this load, such as custom resources; add --set system=tekton or argo, or use --snapshot FILE`
+      : `all objects but those of this load; ${measure}`,
+  };
+  return ['Left out', leftOut && texts[leftOut]];
+}
+
+/** Only a run shows that etcd stands a load. The other limits are computed. */
+export function carriesText(plan: Plan): string | undefined {
+  const { nodes, pods, limit, nodesInQuota } = plan.carries;
+  if (!hasOwnNodes(plan) && limit !== 'load') return undefined;
+  if (nodes.value === 0 || (limit !== 'load' && chosenIn(plan)?.verdict !== 'pass')) return undefined;
+  const { quotaBytes, order } = plannedSize(plan);
+  const round = (value: number): string => formatCount(roughly(value));
+  const [low, high] = [round(nodes.low), round(nodes.high)];
+  const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods of this kind${low === high ? '' : ` (${low} to ${high} nodes)`}`;
+  const resource = { sizeBytes: 'size', iops: 'IOPS', mibPerS: 'throughput' }[order.volumeLimit?.resource ?? 'iops'];
+  const first = {
+    load: 'with more, this disk and cluster miss the latency objective of the run',
+    disk: `the ${resource} of this volume`,
+    database: 'etcd’s largest quota',
+    kubernetes: 'what Kubernetes supports',
+  }[limit];
+  const quota =
+    nodesInQuota && `The quota of ${formatBytes(quotaBytes.value)} lasts up to about ${round(nodesInQuota)} nodes.`;
+  const lead = quota ? 'With a larger quota and room for it on the volume, the' : 'The';
+  return joined(
+    [quota, `${lead} first limit is at ${size}: ${first}.`, limit !== 'load' && 'That is computed, and was not tried.'],
+    ' ',
+  );
+}
