@@ -22,7 +22,10 @@ function writeBackup(revisions, valueBytes) {
     for (let main = 1; main <= revisions; main++) {
       const object = main % 5 === 0 ? 5 * (main % 1000) + 1 : main;
       const key = `/registry/example.com/kind${object % 50}/namespace-${object % 997}/object-${object}`;
-      yield { key: encodeRevision(main), value: encodeKeyValue({ key, value, createRevision: object, modRevision: main }) };
+      yield {
+        key: encodeRevision(main),
+        value: encodeKeyValue({ key, value, createRevision: object, modRevision: main }),
+      };
     }
   }
   const meta = [{ key: Buffer.from('finishedCompactRev'), value: encodeRevision(revisions / 2) }];
@@ -42,7 +45,16 @@ for (const [most, valueBytes] of [
   const seconds = [];
   for (const revisions of [most / 10, most]) {
     writeBackup(revisions, valueBytes);
-    const { stderr } = await execa('time', ['-f', '%e %M', process.execPath, MAIN, 'plan', '--snapshot', file, '--disk=gp3']);
+    const { stderr } = await execa('time', [
+      '-f',
+      '%e %M',
+      process.execPath,
+      MAIN,
+      'plan',
+      '--snapshot',
+      file,
+      '--disk=gp3',
+    ]);
     const [elapsedS, kib] = stderr.split('\n').at(-1).split(' ').map(Number);
     const [fileMB, memoryMB] = [statSync(file).size, 1024 * kib].map((bytes) => Math.round(bytes / 1e6));
     console.log(`${fileMB} MB with ${revisions} revisions: ${elapsedS} s, ${memoryMB} MB of memory`);

@@ -50,7 +50,9 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
   const plan = await etcdmark('plan', ...flags, '--months=0', '--disk=gp3');
   const { iops, mibPerS } = plan.order;
   const volume = { SYNC_MS: 0.4, IOPS: iops, MIB_PER_S: mibPerS, BURST_S: 1, SIZE: '20G' };
-  const { walFsyncMs, backendCommitMs, writesPerS, dbSizeBytes } = await withSlowVolume(volume, (path) => measure(path, plan));
+  const { walFsyncMs, backendCommitMs, writesPerS, dbSizeBytes } = await withSlowVolume(volume, (path) =>
+    measure(path, plan),
+  );
   console.log(`${name} on ${iops} IOPS and ${mibPerS} MiB/s, real / planned:`);
   console.log(`  writes a second ${writesPerS.toFixed(0)} / ${plan.writesPerS.value.toFixed(0)}`);
   console.log(`  database ${formatBytes(dbSizeBytes)} / ${formatBytes(plan.databaseBytes.value)}`);

@@ -61,7 +61,13 @@ async function runJob(api, name) {
   const custom = (kind, name, bytes, creator, writes, ms) => {
     const spec = { script: filler(bytes - ADDED_BYTES.custom) };
     const object = { apiVersion: 'tekton.dev/v1', kind, metadata: { name }, spec };
-    return live(`/apis/tekton.dev/v1/namespaces/${NAMESPACE}/${kind.toLowerCase()}s`, object, [creator, CONTROLLER], writes, ms);
+    return live(
+      `/apis/tekton.dev/v1/namespaces/${NAMESPACE}/${kind.toLowerCase()}s`,
+      object,
+      [creator, CONTROLLER],
+      writes,
+      ms,
+    );
   };
   const taskMs = (1000 * TIMES_S.job) / tasks;
   const runTask = async (i) => {
@@ -92,35 +98,52 @@ const profile = join(scratch, 'ci.yaml');
 const shipped = readFileSync(join(import.meta.dirname, '../../profiles/ci-200-jobs.yaml'), 'utf8');
 writeFileSync(profile, shipped.replaceAll('ttl: 1h', `ttl: ${TIMES_S.event}s`));
 const times = [`job-duration=${TIMES_S.job}s`, `keep-finished=${TIMES_S.kept}s`];
-const set = ['system=tekton', `jobs=${jobs}`, `tasks=${tasks}`, `run-size=${runBytes}B`, `task-size=${taskBytes}B`, ...times];
+const set = [
+  'system=tekton',
+  `jobs=${jobs}`,
+  `tasks=${tasks}`,
+  `run-size=${runBytes}B`,
+  `task-size=${taskBytes}B`,
+  ...times,
+];
 const plan = (...flags) => etcdmark('plan', ...flags, '--disk=gp3', `--compaction-interval=${TIMES_S.compaction}s`);
 const planned = await plan('--profile', profile, ...set.map((pair) => `--set=${pair}`));
 
 const backup = process.env.BACKUP ?? join(scratch, 'backup.db');
-const flags = [`--etcd-compaction-interval=${TIMES_S.compaction}s`, `--event-ttl=${TIMES_S.event}s`, '--disable-admission-plugins=ServiceAccount'];
-const running = await withApiserver({ directory: join(scratch, 'etcd'), apiserverFlags: flags }, async ({ plane: { api }, client }) => {
-  await api.json('POST', '/api/v1/namespaces', { metadata: { name: NAMESPACE } });
-  for (const kind of ['PipelineRun', 'TaskRun']) await api.json('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition(kind));
-  await sleep(3000);
-  let [isOver, failure] = [false];
-  const start = async () => {
-    for (let i = 0, startMs = Date.now(); !isOver; i++) {
-      runJob(api, `run-${i}`).catch((error) => (failure ??= isOver ? undefined : error));
-      await sleep(startMs + (1000 * TIMES_S.job * (i + 1)) / jobs - Date.now());
-    }
-  };
-  void start();
-  await sleep(1000 * (TIMES_S.all - 15));
-  const seen = await plan('--endpoints', client);
-  await execa(join(dirname(ETCD), 'etcdctl'), ['--endpoints', client, 'snapshot', 'save', backup]);
-  isOver = true;
-  if (failure) throw failure;
-  return seen;
-});
+const flags = [
+  `--etcd-compaction-interval=${TIMES_S.compaction}s`,
+  `--event-ttl=${TIMES_S.event}s`,
+  '--disable-admission-plugins=ServiceAccount',
+];
+const running = await withApiserver(
+  { directory: join(scratch, 'etcd'), apiserverFlags: flags },
+  async ({ plane: { api }, client }) => {
+    await api.json('POST', '/api/v1/namespaces', { metadata: { name: NAMESPACE } });
+    for (const kind of ['PipelineRun', 'TaskRun'])
+      await api.json('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition(kind));
+    await sleep(3000);
+    let [isOver, failure] = [false];
+    const start = async () => {
+      for (let i = 0, startMs = Date.now(); !isOver; i++) {
+        runJob(api, `run-${i}`).catch((error) => (failure ??= isOver ? undefined : error));
+        await sleep(startMs + (1000 * TIMES_S.job * (i + 1)) / jobs - Date.now());
+      }
+    };
+    void start();
+    await sleep(1000 * (TIMES_S.all - 15));
+    const seen = await plan('--endpoints', client);
+    await execa(join(dirname(ETCD), 'etcdctl'), ['--endpoints', client, 'snapshot', 'save', backup]);
+    isOver = true;
+    if (failure) throw failure;
+    return seen;
+  },
+);
 
 const stored = await plan('--snapshot', backup);
 const factor = planned.databaseBytes.value / stored.contents.fileBytes;
-console.log(`planned ${formatBytes(planned.databaseBytes.value)}, file ${formatBytes(stored.contents.fileBytes)}: ${factor.toFixed(2)} times`);
+console.log(
+  `planned ${formatBytes(planned.databaseBytes.value)}, file ${formatBytes(stored.contents.fileBytes)}: ${factor.toFixed(2)} times`,
+);
 let isRight = factor < 1.5 && factor > 1 / 1.5;
 for (const [source, { contents }] of Object.entries({ backup: stored, 'running etcd': running })) {
   const [{ name, namespace, writer }] = contents.kinds;

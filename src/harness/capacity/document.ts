@@ -86,6 +86,8 @@ const OrderedSchema = SizedSchema.extend({
     }).optional(),
     /** What the only disk of the plan lacks first if the cluster is resized, and at how many times its size. */
     volumeLimit: object({ resource: ResourcesSchema.keyof(), growthFactor: number }).optional(),
+    /** Only assumed sizes keep the database within etcd's largest quota. No disk passes then. */
+    restsOnSizes: z.literal(true).optional(),
     /** The memory of the machine from etcd 3.6 on, if that is less than the plan orders. */
     newerMemoryBytes: number.optional(),
     steps: listOf(object({ ...FELT, pricePerMonth: number.nullable() }), 1).optional(),
@@ -173,9 +175,12 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   /** What the database has besides that of the plan. */
   leftOut: z.enum(['operators', 'all-but-load']).optional(),
   contents: ContentsSchema.optional(),
-  /** How many CI jobs at a time stay below the alert of each quota, also if finished runs stay for `prunedS` and not for `keptS`. */
+  /** How many CI jobs at a time stay below the alert of each quota, also if finished runs stay for `prunedS` and not for `keptS`. `leastJobs` fit with the largest of assumed sizes. */
   jobsFit: object({
-    quotas: listOf(object({ ...fields(number, 'quotaBytes', 'jobs'), prunedJobs: number.optional() }), 1),
+    quotas: listOf(
+      object({ ...fields(number, 'quotaBytes', 'jobs'), ...fields(number.optional(), 'leastJobs', 'prunedJobs') }),
+      1,
+    ),
     pruning: object(fields(number, 'keptS', 'prunedS', 'savesBytes')).optional(),
   }).optional(),
   settings: listOf(RecommendationSchema.pick({ setting: true, answer: true, recommended: true })),

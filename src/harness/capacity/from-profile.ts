@@ -25,7 +25,7 @@ const SIZES = 4_000;
 const WRITES_OF_JOB = 4;
 
 /** Source: assumed; published runs have from 3 kB to over 1 MB. */
-const ASSUMED_SIZE_SPREAD = 3;
+const ASSUMED_SIZE_SPREAD = 10;
 const ASSUMED_SIZES =
   'The sizes of runs and tasks are assumed, and yours can be ten times larger: set run-size and task-size, or use --snapshot.';
 
@@ -62,9 +62,12 @@ export function observedLoad({ kinds, burstFactor, jobs }: LoadObjects, source: 
     leftOut: 'all-but-load',
     source,
     origin: 'assumed',
-    sizeSpread: jobs?.isSizeAssumed ? ASSUMED_SIZE_SPREAD : 1.1,
+    sizeSpread: 1.1,
     rateSpread: 1.2,
-    warnings: [...(kept.length > 0 ? [warning] : []), ...(jobs?.isSizeAssumed ? [ASSUMED_SIZES] : [])],
+    warnings: [
+      ...(kept.length > 0 ? [warning] : []),
+      ...(kinds.some(({ sizeSpread }) => sizeSpread) ? [ASSUMED_SIZES] : []),
+    ],
   };
 }
 
@@ -115,6 +118,7 @@ export function objectsOf(
       updatesPerS,
       createsPerS,
       ...kept,
+      ...(profile.pipelines?.assumed.includes(name) && { sizeSpread: ASSUMED_SIZE_SPREAD }),
     };
   });
   const jobs = jobsOf(profile, new Map(objects.map(({ name }, i) => [name, kinds[i]!])));
@@ -134,13 +138,20 @@ function keptOf(keptPerS: number, createsPerS: number): Pick<Kinds[number], 'isK
 /** `kinds` are by the names of the profile's objects. */
 function jobsOf({ pipelines, sources }: Profile, kinds: ReadonlyMap<string, Kinds[number]>): LoadObjects['jobs'] {
   const partOf = (object: string): NonNullable<LoadObjects['jobs']>['parts'][number] => {
-    const { count, valueBytes, updatesPerS, createsPerS } = kinds.get(object)!;
+    const { count, valueBytes, updatesPerS, createsPerS, sizeSpread } = kinds.get(object)!;
     const { object: finished, ...kept } = pipelines?.finished.find((one) => one.object === object) ?? {};
-    return { count, valueBytes, updatesPerS, createsPerS, ...(finished && { ...kept, isFinished: true }) };
+    return {
+      count,
+      valueBytes,
+      updatesPerS,
+      createsPerS,
+      ...(sizeSpread && { sizeSpread }),
+      ...(finished && { ...kept, isFinished: true }),
+    };
   };
   if (pipelines !== undefined) {
-    const { jobs: atOnce, keptMs, isSizeAssumed, objects } = pipelines;
-    return { atOnce, keptS: keptMs / 1000, isSizeAssumed, parts: objects.map(partOf) };
+    const { jobs: atOnce, keptMs, objects } = pipelines;
+    return { atOnce, keptS: keptMs / 1000, parts: objects.map(partOf) };
   }
   const jobs = sources
     .filter((one) => one.model === 'jobs' || one.model === 'pod')
@@ -161,12 +172,13 @@ function byResource(kinds: Kinds, compactEveryS: number): Kinds {
     const stored = sum(parts, storedOf);
     if (parts.length === 1 || stored === 0) return parts[0]!;
     return {
-      name,
+      ...parts[0]!,
       count: sum(parts, (kind) => kind.count),
       valueBytes: sum(parts, (kind) => kind.valueBytes * storedOf(kind)) / stored,
       sizeSigma: sum(parts, (kind) => kind.sizeSigma * storedOf(kind)) / stored,
       updatesPerS: sum(parts, (kind) => kind.updatesPerS),
       createsPerS: sum(parts, (kind) => kind.createsPerS),
+      keptShare: undefined,
       ...keptOf(
         sum(parts, (kind) => kind.createsPerS * (kind.keptShare ?? Number(kind.isKept))),
         sum(parts, (kind) => kind.createsPerS),

@@ -1,5 +1,5 @@
 /** A measured size beats an estimate. */
-import { formatBytes } from '../results/run/index.ts';
+import { formatBytes, formatShare } from '../results/run/index.ts';
 import type { Cluster } from './cluster.ts';
 import { measured, readValue } from './estimate.ts';
 import { sizesOf, type Overhead } from './needs.ts';
@@ -19,7 +19,7 @@ export function withMeasuredSize(cluster: Cluster, overhead: Overhead): Cluster 
   const otherBytes = Math.max(0, fileBytes - estimatedBytes);
   // Where the objects were measured, the rest cannot be more of them.
   const doubtedBytes = hasSizes && !isGiven ? 0 : Math.max(0, otherBytes - USUAL_FREE_BYTES);
-  const rest = `${formatBytes(otherBytes)} of the ${formatBytes(fileBytes)}`;
+  const rest = `${formatShare(otherBytes / fileBytes)} of the ${formatBytes(fileBytes)}`;
   const larger =
     cluster.contents === undefined
       ? `${rest} are not explained: they may be history, free pages or other objects, and more nodes do not multiply them. plan --snapshot FILE shows what they are.`

@@ -20,6 +20,8 @@ export interface ObservedKind {
   /** The mean of the values that were written. */
   readonly writeBytes?: number | undefined;
   readonly sizeSigma?: number;
+  /** In place of that of all kinds. */
+  readonly sizeSpread?: number | undefined;
   /** The lengths of some values. */
   readonly lengths?: readonly number[];
   /** Undefined if they were not observed. */
@@ -145,10 +147,11 @@ function withMoreLeases(leases: ObjectKind, more: number): ObjectKind {
 }
 
 function sizeOf(
-  { name, writeBytes, valueBytes = writeBytes }: ObservedKind,
+  { name, writeBytes, valueBytes = writeBytes, sizeSpread: own }: ObservedKind,
   { source, sizeSpread, origin = 'measured' }: Observed,
 ): Figure {
   const what = `size of ${name}`;
-  if (valueBytes !== undefined && valueBytes > 0) return { ...measured(what, valueBytes, source, sizeSpread), origin };
+  if (valueBytes !== undefined && valueBytes > 0)
+    return { ...measured(what, valueBytes, source, own ?? sizeSpread), origin };
   return assumed(what, USUAL_BYTES[name] ?? OTHER_BYTES, 'usual size');
 }

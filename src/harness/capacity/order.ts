@@ -21,6 +21,7 @@ import { formatShare } from '../results/run/index.ts';
 import { LOG_ENTRIES, logEntriesOf, scaled, type Cluster } from './cluster.ts';
 import { type Candidate, isVolume, offerOf, raised, type Sized, sizedFor } from './disks.ts';
 import { estimate, readValue, times } from './estimate.ts';
+import { hasAssumedSizes } from './jobs-fit.ts';
 import { databaseOf, logOf, needsOf, type Overhead } from './needs.ts';
 import { stepsOf } from './steps.ts';
 import type { ClusterNeeds, Estimate, Offer } from './document.ts';
@@ -98,6 +99,7 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
   const limit = limitOf(cluster, uses.databaseBytes);
   const volumeLimit =
     disks.length === 1 ? volumeLimitOf(volumes[0]!, cluster, overhead, demand.resizedLoad) : undefined;
+  const restsOnSizes = hasAssumedSizes(cluster) && databaseBytes.high > MOST_DATABASE_BYTES;
   const now = diskNeed(loadAt(1), volume?.savedS);
   return {
     nodes: cluster.nodes,
@@ -106,7 +108,7 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
     quotaBytes,
     diskSizeBytes: sizeBytes,
     machineMemoryBytes,
-    disks: isBeyond(limit, growth) ? offers.map(withoutPass) : offers,
+    disks: isBeyond(limit, growth) || restsOnSizes ? offers.map(withoutPass) : offers,
     order: {
       ...need,
       cpus: cpus.recommended,
@@ -115,6 +117,7 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
       today: { sizeBytes: now.sizeBytes, iops: now.iops, mibPerS: now.mibPerS },
       sustained: { iops, mibPerS },
       ...(present && { present }),
+      ...(restsOnSizes && { restsOnSizes }),
       ...(volumeLimit && { volumeLimit }),
       ...(newerMemoryBytes < machineMemoryBytes && { newerMemoryBytes }),
       ...stepsOf(volume, demand),

@@ -55,9 +55,10 @@ function reasonOf(result: Result): string {
 }
 
 function planReason(plan: Plan): string {
-  const { disk, present } = plannedSize(plan).order;
+  const { disk, present, restsOnSizes } = plannedSize(plan).order;
   if (disk === null) return 'no-disk';
   if (plan.beyond !== undefined) return 'beyond-limits';
+  if (restsOnSizes) return 'measure-first';
   return present?.lacks.some(({ isAssumed }) => !isAssumed) ? 'raise-disk' : 'probe-first';
 }
 

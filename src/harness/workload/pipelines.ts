@@ -128,8 +128,11 @@ export function withPipelines(profile: Profile, source: JobsSource, system: Pipe
   const isUsed = (object: string): boolean =>
     object !== source.ownerObject ||
     [...others, ...profile.watches].some((user) => Object.values(user).includes(object));
-  const isSizeAssumed = (figures.keepsTasks ? source.taskSize : source.runSize) === undefined;
-  const terms = { system, jobs, jobMs, tasks, runBytes, taskBytes, isSizeAssumed, keptMs };
+  const assumed = [
+    source.runSize === undefined && figures.runResource,
+    source.taskSize === undefined && figures.keepsTasks && figures.taskResource,
+  ];
+  const terms = { system, jobs, jobMs, tasks, runBytes, taskBytes, keptMs };
   return {
     ...profile,
     objects: {
@@ -138,6 +141,11 @@ export function withPipelines(profile: Profile, source: JobsSource, system: Pipe
     },
     sources: [...sources, ...others],
     watches: [...profile.watches, ...watches],
-    pipelines: { ...terms, objects: [...Object.keys(objects), eventObject], finished },
+    pipelines: {
+      ...terms,
+      objects: [...Object.keys(objects), eventObject],
+      assumed: Object.keys(objects).filter((object) => assumed.includes(objects[object]!.resource)),
+      finished,
+    },
   };
 }

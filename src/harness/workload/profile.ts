@@ -122,10 +122,11 @@ export interface Pipelines {
   readonly tasks: number;
   readonly runBytes: number;
   readonly taskBytes: number;
-  readonly isSizeAssumed: boolean;
   readonly keptMs: number;
   /** Names in the profile's `objects`: all that belong to the jobs. */
   readonly objects: readonly string[];
+  /** Those whose size matters, and was not given. */
+  readonly assumed: readonly string[];
   /** Those of finished jobs. There would be `count` of them, but Kubernetes keeps no more than `most`. */
   readonly finished: readonly { readonly object: string; readonly count: number; readonly most?: number }[];
 }

@@ -112,9 +112,16 @@ function clusterOn({ plane, client, control }, { pods, secrets }) {
 export const limitsOf = (qps) => [`--kube-api-qps=${qps}`, `--kube-api-burst=${qps}`];
 
 export async function fillCluster(cluster, { nodes, pods, secrets }) {
-  await cluster.send('create', some(nodes, (i) => node(`node-${i}`)));
+  await cluster.send(
+    'create',
+    some(nodes, (i) => node(`node-${i}`)),
+  );
   await cluster.send('create', some(pods / REPLICAS, app));
-  for (let done = 0; done < secrets; done += 1000) await cluster.send('create', some(1000, (i) => secret(done + i)));
+  for (let done = 0; done < secrets; done += 1000)
+    await cluster.send(
+      'create',
+      some(1000, (i) => secret(done + i)),
+    );
   await cluster.rest(nodes);
 }
 

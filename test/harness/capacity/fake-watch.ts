@@ -6,13 +6,14 @@ export interface FakeWrites {
   readonly key: string;
   readonly times: number;
   readonly bytes?: number;
+  readonly value?: Uint8Array;
   /** 1 is a creation, and 0 a deletion. */
   readonly version?: number;
 }
 
 export function fakeWatch(writes: readonly FakeWrites[]): ControlClient['watch'] {
-  const events = writes.flatMap(({ key, times, bytes = 100, version = 2 }) => {
-    const kv = { key, version, value: new Uint8Array(bytes), lease: 0n };
+  const events = writes.flatMap(({ key, times, bytes = 100, value = new Uint8Array(bytes), version = 2 }) => {
+    const kv = { key, version, value, lease: 0n };
     return Array.from({ length: times }, () => ({ type: version === 0 ? EventType.DELETE : EventType.PUT, kv }));
   });
   const watch = (): Promise<unknown> => {

@@ -18,10 +18,11 @@ describe('a file that its objects do not explain', () => {
     expect(target!.quotaBytes.value).toBe(typed.quotaBytes.value);
   });
 
-  it('grows with the cluster if it is large, and the sizes of objects are unknown', async () => {
+  it('stays as it is if the sizes of objects are unknown, but its range and its quota allow for growth', async () => {
     const plan = await planned('--apiserver', pathOf('apiserver-large-database.txt'), '--what-if=nodes=200,pods=6000');
-    expect(plan.target!.databaseBytes.value).toBeGreaterThan(9e9);
-    expect(plan.warnings[0]).toContain('the rest as larger objects');
+    const { value, high } = plan.target!.databaseBytes;
+    expect([value < 1.1 * plan.databaseBytes.value, high > 9e9]).toEqual([true, true]);
+    expect(plan.warnings[0]).toContain('not explained');
   });
 });
 
@@ -67,7 +68,8 @@ it.each([
   ['--nodes=3 --compaction-interval=1e300s', /1024 GiB/],
   ['--nodes=3 --database-size=1e300B', /1024 GiB/],
   ['--object=a=9e15:0B', /1024 GiB/],
-  ['--object=a=0:1e300B', /1024 GiB/],
+  ['--object=a=0:1e300B', /over 1\.5 MiB/],
+  ['--nodes=25 --object=workflows=600:8MB', /the size of one/],
   [Array.from({ length: 51 }, (_, i) => `--object=k${i}=1:1kB`).join(' '), /50 names/],
   ['--object=a=1:1B:1e9/s', /2,000,000 per second/],
 ])('refuses %s', async (flags, reason) => {

@@ -29,11 +29,11 @@ it('counts the events of a flood as their rate times an hour', async () => {
   expect(inputs.filter(({ origin }) => origin === 'measured')).toEqual([]);
 });
 
-it('orders for the end of the horizon, and warns beyond what one etcd holds', async () => {
+it('orders for the end of the horizon, and passes nothing beyond what one etcd holds', async () => {
   const plan = await planned('--nodes=500', '--pods=20000', '--growth=10%', '--months=36');
   expect(plan.byMonth.at(-1)!.bytes / plan.databaseBytes.value).toBeCloseTo(1.1 ** 36);
   expect(plan.alertReached.value! >= plan.horizon.until).toBe(true);
-  expect(plan.warnings.join()).toMatch(/make it smaller/);
+  expect([plan.verdict, plan.reason]).toEqual(['inconclusive', 'beyond-limits']);
 });
 
 it.each([

@@ -9,14 +9,17 @@ const GROWING = ['--nodes=1000', '--churn=10/s', '--growth=5%'];
 const RAISED = await planned(...GROWING, OWN);
 
 it('says until when a volume is enough', async () => {
-  const { text, order, disks } = await planned('--nodes=400', '--disk=gp3');
-  expect(text).toMatch(/^Keep it: gp3 is enough until about [\d,]+ nodes/);
+  const { text, order, disks, horizon } = await planned('--nodes=400', '--disk=gp3');
+  expect(text).toBe(`Keep it: gp3 is enough until ${horizon.until.slice(0, 7)}, for 400 nodes and 2% growth a month.`);
   expect([order.disk, disks.length, disks[0]!.iops, disks[0]!.mibPerS]).toEqual(['gp3', 1, 3000, 125]);
 });
 
 it('says by how much to raise it and when, and orders a volume that can be created and has no less of anything', () => {
-  const { text, verdict, order, disks, enoughUntil } = RAISED;
-  expect(text).toBe(`Raise it from 3,000 to ${order.iops.toLocaleString('en')} IOPS by ${enoughUntil!.slice(0, 7)}.`);
+  const { text, verdict, reason, order, disks, enoughUntil } = RAISED;
+  expect(reason).toBe('raise-disk');
+  expect(text).toContain(
+    `Raise it from 3,000 to ${order.iops.toLocaleString('en')} IOPS by ${enoughUntil!.slice(0, 7)}.`,
+  );
   expect([verdict, order.today!.iops <= 3000]).toEqual(['inconclusive', true]);
   expect(disks[1]).toMatchObject({ name: order.disk, verdict: 'pass', sizeGiB: 100, iops: order.iops, mibPerS: 500 });
   expect(findDiskModel(order.disk!).limits[0]!.baselinePerS).toBe(order.iops);

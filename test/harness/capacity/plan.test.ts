@@ -48,7 +48,7 @@ describe('makePlan', () => {
   });
 
   it('says which disks carry the cluster', () => {
-    const { disks } = plan(5000, 150_000);
+    const { disks } = plan(3000, 90_000);
     expect(disks.map(({ name, verdict }) => [name, verdict])).toEqual([
       ['gp3', 'pass'],
       ['hdd', 'fail'],

@@ -14,12 +14,17 @@ it.each([
   ['--nodes=1300', 'gp3:20GiB', 'pass'],
   // Gardener's former default.
   ['--nodes=1', 'gp2:80GiB', 'pass'],
-  // The scale jobs of Kubernetes left the default gp3 (kubernetes/kops#17233). They create 100 pods a second.
-  ['--nodes=5000 --churn=6000/min', 'gp3', 'not pass'],
-  ['--nodes=5000 --churn=6000/min', 'gp3:16000iops:1000MiB/s', 'pass'],
 ])('%s on %s: %s', async (cluster, disk, expected) => {
   const { verdict, disks } = await today(...cluster.split(' '), `--disk=${disk}`);
-  expect([verdict === 'pass' ? verdict : 'not pass', disks[0]!.verdict]).toEqual([expected, verdict]);
+  expect([verdict, disks[0]!.verdict]).toEqual([expected, expected]);
+});
+
+// They create 100 pods a second, and left the default gp3 (kubernetes/kops#17233).
+it.each([
+  ['gp3', false],
+  ['gp3:16000iops:1000MiB/s', true],
+])('for the scale jobs of Kubernetes, %s has what is recommended: %s', async (disk, hasIt) => {
+  expect((await today('--nodes=5000', '--churn=6000/min', `--disk=${disk}`)).disks[0]!.meetsOrder).toBe(hasIt);
 });
 
 it.each([
@@ -49,14 +54,13 @@ it.each(['aws', 'gcp', 'azure', 'metal'])('needs a little more for a little more
   }
 });
 
-it.each([
-  // The peaks of etcd-io/etcd#21355.
-  [24, 0.53],
-  [120, 1.24],
-  [250, 2.96],
-  // gardener/etcd-backup-restore#64 and etcd-io/etcd#9051.
-  [130, 2.33],
-  [1000, 2.8],
-])('orders more memory for %i nodes than the %f GiB that such an etcd took', async (nodes, gib) => {
-  expect((await today(`--nodes=${nodes}`, '--disk=gp3')).machineMemoryBytes).toBeGreaterThan(gib * 2 ** 30);
+it('orders memory that grows with the cluster, holds the database twice, and stays within etcd’s guide', async () => {
+  const plans = await Promise.all(
+    [1, 50, 250, 1000, 3000].map((nodes) => today(`--nodes=${nodes}`, '--etcd-version=3.6', '--disk=gp3')),
+  );
+  for (const { machineMemoryBytes, memoryBytes, databaseBytes, order } of plans) {
+    expect(machineMemoryBytes).toBeGreaterThan(2 ** 30 + memoryBytes.value + databaseBytes.value);
+    expect(machineMemoryBytes).toBeLessThanOrEqual(order.guide.memoryGB * 2 ** 30);
+  }
+  expect(plans.at(-1)!.machineMemoryBytes).toBeGreaterThanOrEqual(4 * plans[0]!.machineMemoryBytes);
 });

@@ -12,10 +12,15 @@ export function jobsFact(plan: Plan): Fact {
   const { quotas = [], pruning } = plan.jobsFit ?? {};
   const fit = quotas.findLast(({ quotaBytes }) => quotaBytes <= plannedSize(plan).quotaBytes.value);
   if (fit === undefined) return ['Jobs', undefined];
+  const { quotaBytes, jobs, leastJobs, prunedJobs = jobs } = fit;
+  const least = leastJobs === undefined ? '' : ` (at worst ${jobsText(leastJobs)})`;
   const pruned =
     pruning &&
-    ` if finished runs go after ${formatSeconds(pruning.keptS)}, and ${jobsText(fit.prunedJobs!)} if they go after ${formatSeconds(pruning.prunedS)}`;
-  return ['Jobs', `about ${jobsText(fit.jobs)} at a time fit a quota of ${formatBytes(fit.quotaBytes)}${pruned ?? ''}`];
+    `${jobsText(prunedJobs)} if finished runs stay ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)}`;
+  return [
+    'Jobs',
+    joined([`about ${jobsText(jobs)}${least} at a time fit a quota of ${formatBytes(quotaBytes)}`, pruned], '; '),
+  ];
 }
 
 export function jobsInFull({ jobsFit, jobs }: Plan): Blocks {
@@ -31,10 +36,15 @@ export function jobsInFull({ jobsFit, jobs }: Plan): Blocks {
   return section(
     'How many jobs fit',
     table({
-      columns: ['Quota', 'Jobs at a time', ...(pruning ? [`Pruned after ${formatSeconds(pruning.prunedS)}`] : [])],
+      columns: [
+        'Quota',
+        'Jobs at a time',
+        ...(quotas[0]!.leastJobs === undefined ? [] : ['At worst']),
+        ...(pruning ? [`Pruned after ${formatSeconds(pruning.prunedS)}`] : []),
+      ],
       rows: quotas.map((fit) => [
         formatBytes(fit.quotaBytes),
-        ...[fit.jobs, fit.prunedJobs ?? []].flat().map(jobsText),
+        ...[fit.jobs, fit.leastJobs ?? [], fit.prunedJobs ?? []].flat().map(jobsText),
       ]),
     }),
     paragraph(joined(sentences, ' ')),

@@ -37,17 +37,21 @@ export function untriedText(plan: Plan): string | undefined {
   return limit && `This is extrapolated: no plan was tried beyond ${worded(TRIED, limit, undefined)}.`;
 }
 
-/** Undefined if the cluster stays within the limits of Kubernetes and etcd. */
-export function beyondText({ beyond, horizon, growthPerMonth }: Plan): string | undefined {
-  if (beyond === undefined) return undefined;
+/** Undefined if the cluster is known to stay within the limits of Kubernetes and etcd. */
+export function beyondText(plan: Plan): string | undefined {
+  const { beyond, horizon, growthPerMonth } = plan;
+  const quota = `etcd’s largest quota of ${formatBytes(DEFAULT_THRESHOLDS.quotaMax.value)}`;
+  if (beyond === undefined) {
+    const text = `Measure your runs first: their size decides whether the database fits ${quota}.`;
+    return plannedSize(plan).order.restsOnSizes && text;
+  }
   const { figure, most, day } = beyond;
-  const isDatabase = figure === 'databaseBytes';
-  const limit = isDatabase
-    ? `the ${formatBytes(DEFAULT_THRESHOLDS.quotaMax.value)} that etcd recommends as its largest quota`
-    : `the ${formatCount(most)} ${figure} that Kubernetes supports`;
-  const [who, remedy] = isDatabase ? ['database', 'Make it smaller, or split the cluster'] : ['cluster', 'Split it'];
-  if (day === horizon.from) return `${remedy}: the ${who} is too large for ${limit}.`;
-  return `${remedy} by ${day.slice(0, 7)}: at ${formatShare(growthPerMonth)} growth a month, the ${who} then gets too large for ${limit}.`;
+  const [remedy, limit] =
+    figure === 'databaseBytes'
+      ? ['Shrink the database', quota]
+      : ['Split the cluster', `Kubernetes, which supports ${formatCount(most)} ${figure}`];
+  if (day === horizon.from) return `${remedy}: it is too large for ${limit}.`;
+  return `${remedy} by ${day.slice(0, 7)}: at ${formatShare(growthPerMonth)} growth a month, it then gets too large for ${limit}.`;
 }
 
 export function leftOutFact({ leftOut, jobs, jobsFit }: Plan): Fact {
@@ -79,7 +83,8 @@ export function carriesText(plan: Plan): string | undefined {
     kubernetes: 'what Kubernetes supports',
   }[limit];
   const quota =
-    nodesInQuota && `The quota of ${formatBytes(quotaBytes.value)} lasts up to about ${round(nodesInQuota)} nodes.`;
+    nodesInQuota !== undefined &&
+    `The quota of ${formatBytes(quotaBytes.value)} lasts up to about ${round(nodesInQuota)} nodes.`;
   const lead = quota ? 'With a larger quota and room for it on the volume, the' : 'The';
   return joined(
     [quota, `${lead} first limit is at ${size}: ${first}.`, limit !== 'load' && 'That is computed, and was not tried.'],

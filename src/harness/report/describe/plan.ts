@@ -191,8 +191,9 @@ function rangeAside(range: Estimate, format: (value: number) => string): string 
 
 function planHeadline(plan: Plan): string {
   const { databaseBytes, ...size } = plannedSize(plan);
-  const who =
-    size.nodes === 0 ? 'This cluster needs' : `${countOf(size.nodes, 'node')} and ${countOf(size.pods, 'pod')} need`;
+  const who = !hasOwnNodes(plan)
+    ? 'This cluster needs'
+    : `${countOf(size.nodes, 'node')} and ${countOf(size.pods, 'pod')} need`;
   return `${who} an etcd database of about ${formatBytes(databaseBytes.value)}${rangeAside(databaseBytes, formatBytes)}.`;
 }
 

@@ -21,8 +21,8 @@ const FIT: Wording<FitRuling, string> = {
     `its ${formatCheck(measured, unit)} are enough if it saves up unused ones for a burst, which is unknown; otherwise it needs ${formatCheck(needed, unit)}`,
 };
 
-/** For a disk that would pass if the cluster were within the limits of Kubernetes and etcd. */
-export const BEYOND_LIMITS = 'it has what is computed, but nothing shows that this is enough for such a cluster';
+/** For a disk that would pass if the cluster were known to stay within the limits of Kubernetes and etcd. */
+export const BEYOND_LIMITS = 'it is enough for the computed load';
 
 export function fitText(ruling: FitRuling): string {
   return worded(FIT, ruling, undefined);

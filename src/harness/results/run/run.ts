@@ -347,19 +347,21 @@ const LoadObjectsSchema = storedObject({
       isKept: z.boolean(),
       /** Of the created ones, if it is neither all nor none. */
       keptShare: z.number().nonnegative().optional(),
+      /** Only if the size is a guess: how many times larger it may be. */
+      sizeSpread: z.number().positive().optional(),
     }),
   ),
   /** What CI jobs have of those. Of a finished part, there would be `count`, but no more than `most` stay for `keptS`. */
   jobs: storedObject({
     atOnce: count,
     keptS: z.number().nonnegative().optional(),
-    isSizeAssumed: z.boolean().optional(),
     parts: z.array(
       storedObject({
         count: z.number().nonnegative(),
         valueBytes: z.number().nonnegative(),
         updatesPerS: z.number().nonnegative(),
         createsPerS: z.number().nonnegative(),
+        sizeSpread: z.number().positive().optional(),
         isFinished: z.boolean().optional(),
         most: count.optional(),
       }),

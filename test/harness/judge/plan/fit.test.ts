@@ -60,7 +60,11 @@ it.each([
   [SAVING.iops - 1, undefined, 'below-recommended', false],
   [NEED.iops - 1, 0, 'below-recommended', false],
 ])('a product with %i IOPS that saves up %s s lacks them only if that is known: %s', (iops, savedS, id, may) => {
-  const model = { ...limited(iops, NEED.mibPerS), confidence: 'high' as const, ...(savedS !== undefined && { savedS }) };
+  const model = {
+    ...limited(iops, NEED.mibPerS),
+    confidence: 'high' as const,
+    ...(savedS !== undefined && { savedS }),
+  };
   const judged = judgeFit(model, LOAD);
   expect([judged.verdict, judged.ruling.id, mayCarry(judged)]).toEqual(['inconclusive', id, may]);
 });

@@ -1,7 +1,7 @@
 /** What a load needs of a volume. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { isWithinLimits } from '../../../../src/harness/judge/disk/checks.ts';
+import { todaysLoad, usualCluster } from '../../../../src/harness/capacity/index.ts';
 import { diskNeed, feltOn, IDLE_CLUSTER, writesOf } from '../../../../src/harness/judge/plan/index.ts';
 
 const GIB = 2 ** 30;
@@ -73,16 +73,29 @@ it('never needs less for more, and for 5 % more at most 15 % more', () => {
   );
 });
 
-it('passes with the recommended IOPS and throughput together, and misses a check with half the minimum of either', () => {
+// Whatever the model of latencies: each write is in the WAL and in the database, and each commit has two syncs.
+it('has a minimum that carries the bytes and the syncs of the load, by plain arithmetic', () => {
   fc.assert(
     fc.property(cases, ({ load, savedS }) => {
-      const { iops, mibPerS, minimum } = diskNeed(load, savedS);
-      const passes = (speed: object): boolean => {
-        const felt = feltOn({ iops, mibPerS, savedS, ...speed }, writesOf(load));
-        return [felt.window(), felt.burst()].every((window) => isWithinLimits(window, load.isStrict));
-      };
-      expect([{}, { iops: minimum.iops / 2 }].map(passes)).toEqual([true, false]);
+      const { minimum, burstBytesPerS } = diskNeed(load, savedS);
+      // A burst lasts for ten seconds.
+      expect(minimum.mibPerS * 2 ** 20 * (10 + savedS)).toBeGreaterThanOrEqual(10 * burstBytesPerS);
+      // One sync of two device writes must end within 10 ms.
+      expect(minimum.iops).toBeGreaterThanOrEqual(200);
     }),
     { numRuns: Number(process.env['RUNS'] ?? 40) },
   );
 });
+
+// The real etcd of `npm run bench -- real-cluster`, on volumes that save up a second. See docs/validation.md.
+it.each([
+  { nodes: 200, pods: 3000, missedOnIops: 240, heldOnIops: 1700 },
+  { nodes: 50, pods: 300, missedOnIops: 225, heldOnIops: 900 },
+])(
+  'puts the minimum for $nodes nodes between the volumes on which etcd missed and held',
+  ({ nodes, pods, ...real }) => {
+    const cluster = { ...usualCluster({ nodes, pods, eventTtlS: 3600 }), members: 3, compactEveryS: 300 };
+    const { iops } = diskNeed(todaysLoad(cluster), 1).minimum;
+    expect([iops > real.missedOnIops, iops <= real.heldOnIops]).toEqual([true, true]);
+  },
+);

@@ -1,0 +1,202 @@
+/** What fills a backup or a running etcd, and who writes it. */
+import { describe, expect, it } from 'vitest';
+import { encodeKeyValue } from '../../../src/common/api/key-value.ts';
+import { encodeRevision, writeRevisionKey } from '../../../src/common/api/revision-key.ts';
+import { writeBolt } from '../../../src/common/bolt/writer.ts';
+import { KeyTable } from '../../../src/harness/capacity/contents/key-table.ts';
+import { Writers } from '../../../src/harness/capacity/contents/writer.ts';
+import { observeEtcd } from '../../../src/harness/capacity/index.ts';
+import { render } from '../../../src/harness/index.ts';
+import { remediesForFile } from '../../../src/harness/judge/plan/index.ts';
+import { runCli } from '../../support/cli.ts';
+import { ManualClock } from '../../support/manual-clock.ts';
+import { fakeWatch } from './fake-watch.ts';
+import { fileSaver, planned } from './planned.ts';
+
+const save = fileSaver();
+const SECRET = 'hunter2';
+
+/** Each manager wrote a second after the one before it. */
+function json(managers: readonly string[], bytes = 500): Buffer {
+  const managedFields = managers.map((manager, i) => ({ manager, time: `2026-01-01T00:00:0${i}Z` }));
+  return Buffer.from(JSON.stringify({ metadata: { managedFields }, spec: SECRET }).padEnd(bytes));
+}
+
+function protobuf(entries: readonly (readonly [manager: string, atS: number])[]): Buffer {
+  const field = (tag: number[], ...parts: Uint8Array[]): Buffer =>
+    Buffer.concat([Uint8Array.of(...tag, Buffer.concat(parts).length), ...parts]);
+  const managed = entries.map(([manager, atS]) =>
+    field([0x8a, 1], field([0x0a], Buffer.from(manager)), field([0x22], Uint8Array.of(8, atS))),
+  );
+  const metadata = field([0x0a], field([0x0a], Buffer.from('name')), ...managed);
+  return Buffer.concat([Buffer.from('k8s\0'), field([0x0a], Buffer.from('type')), field([0x12], metadata)]);
+}
+
+type Write = readonly [key: string, value?: Uint8Array];
+
+function backupOf(writes: readonly Write[], freeBytes = 0): string {
+  const entries = writes.map(([name, value], i) => {
+    const key = new Uint8Array(value === undefined ? 18 : 17);
+    writeRevisionKey(i + 2, 0, value === undefined, key, 0);
+    return { key, value: encodeKeyValue({ key: name, ...(value && { value }), modRevision: i + 2 }) };
+  });
+  const meta = [{ key: Buffer.from('finishedCompactRev'), value: encodeRevision(1) }];
+  const pages = writeBolt([
+    { name: 'key', entries: () => entries },
+    { name: 'meta', entries: () => meta },
+  ]).pages();
+  return save('backup.db', Buffer.concat([...Array.from(pages, (page) => page.slice()), Buffer.alloc(freeBytes)]));
+}
+
+const times = (length: number, write: (i: number) => Write): Write[] => Array.from({ length }, (_, i) => write(i));
+
+it.each<[string, Uint8Array, string | undefined]>([
+  ['JSON', json(['kubectl', 'operator']), 'operator'],
+  ['protobuf', protobuf([['kubelet', 9], ['scheduler', 8]]), 'kubelet'], // prettier-ignore
+  ['two writes in one second', protobuf([['kubelet', 9], ['scheduler', 9]]), undefined], // prettier-ignore
+  ['a cut protobuf', protobuf([['kubelet', 9]]).subarray(0, 30), undefined],
+  ['cut JSON', json(['operator']).subarray(0, 60), undefined],
+  ['no managedFields', Buffer.from('{"metadata":{}}'), undefined],
+  ['a name with control characters', json(['a\u001b[2J']), undefined],
+  ['an encrypted value', Buffer.concat([Buffer.from('k8s:enc:aescbc:v1:key:'), json(['operator'])]), undefined],
+])('finds the writer in %s', (_, value, writer) => {
+  const writers = new Writers();
+  writers.add(value, 1);
+  expect(writers.main()).toBe(writer);
+});
+
+it('keeps the numbers of many keys apart', () => {
+  const table = new KeyTable();
+  const keys = Array.from({ length: 100_000 }, (_, i) => `/registry/pods/a/pod-${i}`);
+  keys.forEach((key, i) => (table.numbersOf(key)[0]! += i + 1));
+  expect(keys.filter((key, i) => table.numbersOf(key)[0] !== i + 1)).toEqual([]);
+});
+
+describe('a backup', () => {
+  const RUN = '/registry/tekton.dev/pipelineruns/ci/build';
+  const WRITES: Write[] = [
+    ['/registry/minions/a', json(['kubelet'])],
+    [RUN, json(['tkn'], 100_000)],
+    ...times(30, () => [RUN, json(['tkn', 'tekton'], 100_000)]),
+    [RUN, json(['tkn', 'tekton', 'chains'], 100_000)],
+    ...times(40, (i) => [`/registry/tekton.dev/pipelineruns/other/run-${i}`, json(['tkn'], 1000)]),
+    ...times(100, () => ['/registry/leases/kube-system/leader', json(['scheduler'])]),
+    ...times(3, (i) => [`/registry/secrets/ci/s-${i}`, Buffer.from(`k8s:enc:kms:v2:${SECRET}`)]),
+    ['/registry/secrets/ci/s-0'],
+    ...times(2, () => [`/registry/oauth.io/accesstokens/${SECRET}`, json(['oauth'])]),
+    ...times(2, () => [`/vault/${SECRET}`, json(['vault'])]),
+  ];
+
+  it('is split into objects, history and free pages, with kind, namespace and writer', async () => {
+    const { contents, leftOut } = await planned('--snapshot', backupOf(WRITES, 40_960), '--disk=gp3');
+    const { kinds, namespaces, rewritten, liveBytes, historyBytes, fileBytes } = contents!;
+    const versionBytes = RUN.length + 100_000;
+    expect(kinds[0]).toMatchObject({
+      name: 'pipelineruns.tekton.dev',
+      count: 41,
+      historyBytes: 31 * versionBytes,
+      namespace: { name: 'ci', bytes: 32 * versionBytes },
+      writer: 'tekton',
+    });
+    expect(namespaces.map(({ name, count }) => `${name} ${count}`)).toEqual(['ci 3', 'kube-system 1', 'other 40']);
+    expect(rewritten.slice(0, 2)).toMatchObject([
+      { namespace: 'ci', name: 'build', writes: 32, writer: 'tekton' },
+      { kind: 'leases', name: 'leader', writes: 100, writer: 'scheduler' },
+    ]);
+    expect([contents!.freeBytes, contents!.encrypted, leftOut]).toEqual([40_960, 2, undefined]);
+    expect((liveBytes + historyBytes + 40_960) / fileBytes).toBeCloseTo(1, 1);
+  });
+
+  it('names the largest in the short answer, and no value, token or foreign key anywhere', async () => {
+    const file = backupOf(WRITES);
+    const { stdout } = await runCli(['plan', '--snapshot', file, '--disk=gp3']);
+    expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
+      /Largest pipelineruns.tekton.dev, .* namespace ci, written by tekton/,
+    );
+    const plan = await planned('--snapshot', file);
+    expect(JSON.stringify(plan) + (await render(plan, 'html'))).not.toContain(SECRET);
+  });
+
+  it('plans with the size of what is written, and not with the mean of its kind', async () => {
+    const { walBytesPerS } = await planned('--snapshot', backupOf(WRITES), '--disk=gp3', '--compaction-interval=100s');
+    expect(walBytesPerS.value / ((32 * 100_000) / 150)).toBeCloseTo(1, 0.7);
+  });
+
+  it('finds the object that is rewritten most, also if it comes after many others', async () => {
+    const many = times(600, (i) => [`/registry/pods/a/p-${i % 200}`, json(['kubelet'])]);
+    const { contents } = await planned(
+      '--snapshot',
+      backupOf([...many, ...times(9, () => ['/registry/pods/a/late', json(['x'])])]),
+      '--disk=gp3',
+    );
+    expect(contents!.rewritten[0]).toMatchObject({ name: 'late', writes: 9 });
+  });
+
+  it('of another program has kinds, but no names', async () => {
+    const { contents } = await planned(
+      '--snapshot',
+      backupOf(times(5, () => [`/service/pg/${SECRET}`, json(['x'])])),
+      '--disk=gp3',
+    );
+    expect(contents).toMatchObject({ kinds: [{ name: 'pg', count: 1 }], namespaces: [], rewritten: [] });
+  });
+});
+
+describe('a running etcd', () => {
+  const NAMESPACES = Array.from({ length: 300 }, (_, i) => `team-${i}`);
+  const KEYS = [
+    ...NAMESPACES.flatMap((name) => [`/registry/namespaces/${name}`, `/registry/configmaps/${name}/one`]),
+    ...Array.from({ length: 3000 }, (_, i) => `/registry/configmaps/team-77/old-${i}`),
+    '/registry/argoproj.io/workflows/team-9/busy',
+  ].sort();
+
+  async function observed(inUseBytes: number) {
+    const clock = new ManualClock();
+    const read = { values: 0, requests: 0 };
+    const range = ({ key = '', rangeEnd = '', limit = 0, countOnly = false, keysOnly = false }): Promise<unknown> => {
+      const found = KEYS.filter((one) => one >= key && one < rangeEnd);
+      const kvs = found.slice(0, countOnly ? 0 : limit).map((one) => ({ key: one, value: json(['helm'], 1000) }));
+      read.requests++;
+      if (!keysOnly) read.values += kvs.length;
+      return Promise.resolve({ header: { revision: 1 }, kvs, count: found.length });
+    };
+    const watch = fakeWatch([{ key: KEYS[0]!, times: 10, value: json(['argo', 'workflow-controller'], 100_000) }]);
+    const control = { range, watch } as unknown as Parameters<typeof observeEtcd>[0];
+    const observing = observeEtcd(control, clock, { file: { fileBytes: inUseBytes + 30e6, inUseBytes } });
+    await new Promise(setImmediate);
+    clock.advance(10_000);
+    return { ...(await observing).contents!, read };
+  }
+
+  it('has the namespace with most objects and the one with most writes, from 50 values of each kind', async () => {
+    const { kinds, rewritten, freeBytes, read } = await observed(100e6);
+    expect(kinds.slice(0, 2)).toMatchObject([
+      { name: 'workflows.argoproj.io', namespace: { name: 'team-9' }, writer: 'workflow-controller' },
+      { name: 'configmaps', count: 3300, historyBytes: 0, namespace: { name: 'team-77' }, writer: 'helm' },
+    ]);
+    expect(kinds[0]!.historyBytes / (45 * 1e6)).toBeCloseTo(1);
+    expect([rewritten[0]?.name, rewritten[0]?.writes, freeBytes]).toEqual(['busy', 10, 30e6]);
+    expect([read.values <= 101, read.requests < 120]).toEqual([true, true]);
+  });
+
+  it.each([10e6, 1e6])('estimates no more than the %i bytes that are in use', async (inUseBytes) => {
+    const { liveBytes, historyBytes } = await observed(inUseBytes);
+    expect(liveBytes + historyBytes).toBeCloseTo(inUseBytes);
+  });
+});
+
+it.each([
+  [{}, {}, []],
+  [{ freeBytes: 60e6 }, {}, [['defragment', 60e6]]],
+  [{ freeBytes: 40e6 }, {}, []],
+  [{}, { name: 'taskruns.tekton.dev', liveBytes: 5e8 }, [['prune-tekton', 5e8]]],
+  [{}, { name: 'secrets', liveBytes: 5e8, writer: 'Helm' }, [['fewer-releases', 5e8]]],
+  [{}, { name: 'secrets', liveBytes: 5e8 }, [['fewer-objects', 5e8]]],
+  [{ isKubernetes: false }, { name: 'events', liveBytes: 5e8 }, [['fewer-objects', 5e8]]],
+  [{ historyBytes: 8e8 }, { historyBytes: 6e8 }, [['compact-sooner', 4e8], ['fewer-writes', 3e8]]], // prettier-ignore
+  [{ historyBytes: 8e8, isCompacted: false }, { historyBytes: 6e8 }, [['compact', 8e8]]],
+])('a file of 1 GB with %j and a kind with %j has the remedies %j', (file, kind, expected) => {
+  const kinds = [{ name: 'pods', liveBytes: 0, historyBytes: 0, ...kind }];
+  const usual = { fileBytes: 1e9, freeBytes: 0, historyBytes: 0, isKubernetes: true, isCompacted: true };
+  expect(remediesForFile({ ...usual, kinds, ...file }).map(({ id, savesBytes }) => [id, savesBytes])).toEqual(expected);
+});

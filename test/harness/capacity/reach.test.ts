@@ -1,0 +1,143 @@
+/** A plan claims no more than was shown: what it leaves out, how far it reaches, and what rests on an assumption. */
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { runCli } from '../../support/cli.ts';
+import { planned } from './planned.ts';
+
+const GIB = 2 ** 30;
+const plan = (flags: string): ReturnType<typeof planned> => planned(...flags.split(' '));
+
+/** In one line. */
+async function shortAnswer(flags: string): Promise<string> {
+  const { stdout } = await runCli(['plan', ...flags.split(' ')]);
+  expect(stdout.trimEnd().split('\n').length, stdout).toBeLessThanOrEqual(30);
+  return stdout.replaceAll(/\s+/g, ' ');
+}
+
+describe('what was not counted', () => {
+  it.each([
+    ['--set=jobs=280 --set=job-duration=15m', /Left out .*custom resources.*--set system=tekton/],
+    ['--nodes=36 --pods=3000', /Left out operators and their custom resources.*plan --snapshot/],
+    ['--profile=event-flood', /Left out all objects but those of this load/],
+  ])('is in the short answer for %s', async (flags, text) => {
+    expect(await shortAnswer(`${flags} --disk=gp3`)).toMatch(text);
+  });
+
+  it.each([
+    ['workflows=600:250kB', true],
+    ['workflows=600:250kB:0/s', false],
+    ['workflows=600:250kB:1/s', false],
+    ['pods=600:20kB', false],
+  ])('are the writes of %s: %s', async (object, isWarned) => {
+    expect((await shortAnswer(`--nodes=25 --object=${object} --disk=gp3`)).includes('No writes are planned')).toBe(
+      isWarned,
+    );
+  });
+
+  it('is not multiplied by --what-if', async () => {
+    const { databaseBytes, target, warnings } = await plan(
+      '--nodes=8 --database-size=3GB --what-if=nodes=120 --disk=gp3',
+    );
+    const [small, large] = await Promise.all([8, 120].map((nodes) => plan(`--nodes=${nodes} --disk=gp3`)));
+    const addedBytes = large!.databaseBytes.value - small!.databaseBytes.value;
+    expect((target!.databaseBytes.value - databaseBytes.value) / addedBytes).toBeCloseTo(1);
+    expect(warnings.join()).toMatch(/history, free pages/);
+  });
+
+  it('are no deletions and no history, in a load that only creates', async () => {
+    const { writesPerS, historyBytes } = await planned(
+      '--profile',
+      join(import.meta.dirname, 'cases/only-creates.yaml'),
+      '--disk=gp3',
+    );
+    expect([writesPerS.value, Math.round(historyBytes.value)]).toEqual([2000, 0]);
+  });
+});
+
+describe('the horizon', () => {
+  it.each([
+    ['gp3', 'iops'],
+    ['gp3:10GiB', 'sizeBytes'],
+    ['io2:100GiB:2000iops', 'iops'],
+  ])('of %s is the same from any start', async (disk, resource) => {
+    const plans = await Promise.all([3, 50, 400, 2000].map((nodes) => plan(`--nodes=${nodes} --disk=${disk}`)));
+    for (const { carries, order } of plans) {
+      expect([carries.limit, order.volumeLimit?.resource]).toEqual(['disk', resource]);
+      expect(carries.nodes.value / plans[0]!.carries.nodes.value).toBeCloseTo(1);
+    }
+  });
+
+  it('is where the plan of the resized cluster turns', async () => {
+    const { carries } = await plan('--nodes=10 --disk=gp3:10GiB');
+    const at = (share: number): ReturnType<typeof planned> =>
+      plan(`--nodes=${Math.round(share * carries.nodes.value)} --months=0 --disk=gp3:10GiB`);
+    expect([(await at(0.98)).verdict, (await at(1.02)).verdict]).toEqual(['pass', 'inconclusive']);
+    // The volume is too small as soon as the quota must be raised.
+    expect((await plan('--nodes=10 --disk=gp3')).carries.nodesInQuota! / carries.nodes.value).toBeCloseTo(1, 1);
+  });
+
+  it('has its last day before the quota is full, however large and fast the volume is', async () => {
+    const { enoughUntil, alertReached, horizon } = await plan('--nodes=400 --disk=gp3:500GiB:16000iops:1000MiB/s');
+    expect([enoughUntil! > horizon.until, enoughUntil! <= alertReached.value!]).toEqual([true, true]);
+  });
+});
+
+it.each([
+  ['--nodes=5000 --months=0', undefined],
+  ['--nodes=5001 --pods=1000 --months=0', 'nodes'],
+  ['--nodes=20000', 'nodes'],
+  ['--nodes=4000', 'nodes'],
+  ['--nodes=100 --what-if=nodes=6000,pods=6000', 'nodes'],
+  ['--nodes=1500 --pods=150001 --months=0', 'pods'],
+  ['--nodes=10 --database-size=6GiB --months=0', undefined],
+  ['--nodes=10 --database-size=7GiB --months=0', 'databaseBytes'],
+  ['--object=nodes=6000:1kB:1/s', undefined],
+])('for %s, nothing passes beyond the limit of %s', async (flags, figure) => {
+  const { verdict, beyond, ...all } = await plan(`${flags} --provider=aws`);
+  const passes = [verdict, ...(all.target ?? all).disks.map((disk) => disk.verdict)].includes('pass');
+  expect([beyond?.figure, passes]).toEqual([figure, figure === undefined]);
+});
+
+it.each([
+  ['--nodes=1000 --months=0', undefined],
+  ['--nodes=1001 --months=0', '1,000 nodes'],
+  ['--nodes=700', '1,000 nodes'],
+  ['--nodes=10 --database-size=4GiB --months=0', 'a database'],
+  ['--object=keys=10:1kB:2000/s --compaction-interval=1m', 'writes a second'],
+])('for %s, the answer itself says that no plan was tried beyond %s', async (flags, limit) => {
+  const { text } = await plan(`${flags} --provider=aws`);
+  if (limit === undefined) expect(text).not.toContain('extrapolated');
+  else expect(text).toMatch(new RegExp(`extrapolated.*${limit}`));
+});
+
+describe('an assumption', () => {
+  it.each(['--nodes=30', '--nodes=50'])('about saved IOPS replaces no volume for %s', async (nodes) => {
+    const { text, verdict, reason } = await plan(`${nodes} --disk=gp2:1000GiB`);
+    expect([text, verdict, reason]).toEqual([expect.stringMatching(/^Probe it/), 'inconclusive', 'probe-first']);
+  });
+
+  it('about the neighbours on a volume keeps none', async () => {
+    expect((await plan('--nodes=50 --disk=gp3-busy')).text).toMatch(/^Probe it/);
+  });
+
+  it.each(['azure-p30', 'azure-p30,hdd'])('of slow syncs is in the headline for %s', async (disks) => {
+    expect((await plan(`--nodes=700 --disk=${disks}`)).text).toContain('probably too slow');
+  });
+
+  it('of etcd 3.5 is named where it costs memory', async () => {
+    const flags = '--nodes=25 --object=workflows=600:250kB:40/s --disk=gp3';
+    const [unknown, newer] = [await plan(flags), await plan(`${flags} --etcd-version=3.6`)];
+    expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([256 * GIB, newer.machineMemoryBytes]);
+    expect(newer.order.newerMemoryBytes).toBeUndefined();
+    expect(await shortAnswer(flags)).toContain('256 GiB of memory for etcd 3.5 (32 GiB from 3.6 on)');
+  });
+});
+
+it('prints no latency where IOPS are not the limit', async () => {
+  const [idle, busy] = [
+    await shortAnswer('--nodes=200 --pods=3000 --disk=gp3'),
+    await shortAnswer('--nodes=1500 --disk=gp3'),
+  ];
+  expect([idle, busy].map((text) => text.includes('IOPS are not the limit'))).toEqual([true, false]);
+  expect(idle + busy).not.toMatch(/ [12] ms/);
+});

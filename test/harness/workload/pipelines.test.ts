@@ -1,0 +1,55 @@
+/** The jobs of Tekton and Argo send the same in a run, a probe and a gate. */
+import { expect, it } from 'vitest';
+import { condensed } from '../../../src/harness/gate/turns.ts';
+import { loadProfiles } from '../../../src/harness/profiles/load.ts';
+import { fitProfile, measuredMs, type Profile, writeChains } from '../../../src/harness/workload/index.ts';
+import { countsOf } from './sent.ts';
+
+const ci = (parameters: Record<string, string>): Profile => loadProfiles(['ci-200-jobs'], { parameters })[0]!;
+const preloadOf = ({ objects }: Profile, resource: string): number =>
+  Object.values(objects).reduce((sum, kind) => sum + (kind.resource === resource ? kind.preload : 0), 0);
+
+it.each([
+  ['tekton', 'tekton.dev/pipelineruns', 12, 'tekton.dev/taskruns', 14],
+  ['argo', 'argoproj.io/workflows', 32, 'argoproj.io/workflowtaskresults', 2],
+])('%s has its rates in the first minute', (system, runs, runUpdates, tasks, taskUpdates) => {
+  // Two jobs a second, with ten tasks each.
+  const profile = fitProfile(ci({ system, jobs: '200', 'job-duration': '100s', 'keep-finished': '1m' }), {
+    durationS: 60,
+  });
+  const counts = countsOf(profile);
+  const expected = {
+    [`update ${runs}`]: 120 * runUpdates,
+    [`update ${tasks}`]: 1200 * taskUpdates,
+    [`create ${tasks}`]: 1200,
+    'update pods': 1200 * 12,
+    'create pods': 1200,
+  };
+  for (const [name, count] of Object.entries(expected)) {
+    expect(counts[name]! / count, name).toBeCloseTo(1, 0.7);
+  }
+  expect(counts['delete pods']).toBe(counts['create pods']);
+  const writes = Object.entries(counts).reduce(
+    (sum, [name, count]) => sum + (/^(create|update|delete) /.test(name) ? count : 0),
+    0,
+  );
+  expect(writeChains(profile, 60_000, 1).flatMap(({ bytes }) => bytes).length / writes).toBeCloseTo(1, 1);
+  expect(countsOf(condensed(profile))[`update ${runs}`]).toBeGreaterThan(0);
+});
+
+it('keeps finished runs and tasks, but no more finished pods than Kubernetes does', () => {
+  const profile = ci({ system: 'tekton', jobs: '100', 'keep-finished': '24h' });
+  const resources = ['tekton.dev/pipelineruns', 'tekton.dev/taskruns', 'pods'];
+  expect(resources.map((resource) => preloadOf(profile, resource))).toEqual([100 + 9600, 550 + 96_000, 550 + 12_500]);
+  expect(preloadOf(ci({ system: 'tekton', 'keep-finished': '0s' }), resources[0]!)).toBe(200);
+});
+
+it('takes longer for a pipeline than for a plain job, unless the time is set', () => {
+  const sets = [{ system: 'pods' }, { system: 'argo' }, { system: 'argo', 'job-duration': '20s' }];
+  expect(sets.map((set) => measuredMs(ci(set)))).toEqual([20_000, 900_000, 20_000]);
+});
+
+it('has watches on the custom resources', () => {
+  const { watches, objects } = ci({ system: 'tekton' });
+  expect(watches.map(({ object }) => objects[object]!.resource)).toContain('tekton.dev/taskruns');
+});
