@@ -24,6 +24,8 @@ const [TASK_WRITES, POD_WRITES, EVENTS, POD_BYTES] = [15, 13, 21, 10_700];
 /** About what kube-apiserver adds to a custom resource and to a pod. */
 const ADDED_BYTES = { custom: 700, pod: 1200 };
 
+const MOST_LATE_MS = 10_000;
+
 const filler = (bytes) => randomBytes(bytes / 2).toString('hex');
 const definition = (kind) => ({
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -57,6 +59,7 @@ async function runJob(api, name) {
       const change = { metadata: { annotations: { step: `${step}` } } };
       await api.json('PATCH', `${own}?fieldManager=${writer}`, change, 'application/merge-patch+json');
     }
+    if (Date.now() > startMs + ms + MOST_LATE_MS) throw new Error('kube-apiserver fell behind: use an idle machine');
   };
   const custom = (kind, name, bytes, creator, writes, ms) => {
     const spec = { script: filler(bytes - ADDED_BYTES.custom) };

@@ -29,6 +29,15 @@ function closedLoop(model: DiskModel, seconds: number, otherMs: number, bytes = 
 
 const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 
+it.each([
+  [20, 25, 128],
+  [200, 150, 250],
+  [334, 250, 250],
+])('gp2 of %d GiB writes %d MiB/s without credits, and %d with them', (sizeGiB, baseline, burst) => {
+  const { baselinePerS, burstPerS } = findDiskModel(`gp2:${sizeGiB}GiB`).limits[1]!;
+  expect([baselinePerS / 2 ** 20, burstPerS / 2 ** 20]).toEqual([baseline, burst]);
+});
+
 describe('a token bucket', () => {
   // AWS EC2 user guide: how long 5.4 million credits last at 3,000 IOPS.
   it.each([

@@ -30,7 +30,7 @@ const ACCEPTS: Record<keyof typeof VOLUME_TYPES, Accepts> = {
   io1: (gib, iops, mib) =>
     inRange(gib, 4, 16_384) &&
     inRange(iops, 100, Math.min(64_000, 50 * gib)) &&
-    mib === Math.min(500, Math.floor(iops / 4)),
+    mib === Math.floor(iops <= 32_000 ? Math.min(500, iops / 4) : iops / 64),
   io2: (gib, iops, mib) =>
     inRange(gib, 4, 65_536) &&
     inRange(iops, 100, Math.min(256_000, 1000 * gib)) &&
@@ -115,6 +115,8 @@ describe('the name of a volume', () => {
     ['gp3:500MB/s', 'gp3:477MiB/s', 3000, 477 * MIB],
     ['gp3:1000MiB/s', 'gp3:1000MiB/s', 4000, 1000 * MIB],
     ['io1:20GiB', 'io1:20GiB', 1000, 250 * MIB],
+    ['io1:32000iops', 'io1:32000iops', 32_000, 500 * MIB],
+    ['io1:64000iops', 'io1:64000iops', 64_000, 1000 * MIB],
     ['io2:100GiB:5000iops', 'io2:5000iops', 5000, 1280 * MIB],
     ['pd-ssd:30GiB', 'pd-ssd:30GiB', 6900, 254 * MIB],
     ['azure-premium-v2:100GiB:5000iops:200MB/s', 'azure-premium-v2:5000iops:200MB/s', 5000, 200e6],

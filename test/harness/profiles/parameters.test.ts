@@ -45,6 +45,13 @@ function rateOf({ sources, objects }: Profile, model: string, resource?: string)
 }
 
 describe('parameters', () => {
+  it('can have another default once another one has a value', () => {
+    const text = OWN.replace('default: 100,', 'default: 100, defaultWith: { writes=5/s: 7 },');
+    const sets = [{ writes: '5/s' }, { writes: '6/s' }, { writes: '5/s', keys: '3' }];
+    expect(sets.map((set) => load(saved(text), set).objects['key']!.count)).toEqual([7, 100, 3]);
+    expect(mistakesIn(saved(text.replace('writes=5/s', 'write=5/s')))).toMatchObject([{ line: 6 }]);
+  });
+
   it('take their defaults, or what is set, in the units that people type', () => {
     const file = saved(OWN);
     expect(loadProfile(file)).toMatchObject({ description: '$writes is text here', objects: { key: { count: 100 } } });
