@@ -56,7 +56,7 @@ describe('what was not counted', () => {
 
 describe('the horizon', () => {
   it.each([
-    ['gp3', 'iops'],
+    ['gp3', 'mibPerS'],
     ['gp3:10GiB', 'sizeBytes'],
     ['io2:100GiB:2000iops', 'iops'],
   ])('of %s is the same from any start', async (disk, resource) => {

@@ -96,8 +96,8 @@ function takeText(plan: Plan, chosen: Offer): Worded {
   const verb = verdict === 'pass' ? 'Take' : 'Try';
   const take = disks.length > MOST_DISKS && title.startsWith('EBS') ? `On AWS, ${verb.toLowerCase()}` : verb;
   const why =
-    tiedWith.length > 0 && !isProbablySlow(chosen)
-      ? ': it is a tie, because nothing known tells them apart'
+    tiedWith.length > 0
+      ? `: it is a tie, ${isProbablySlow(chosen) ? 'and their syncs are probably too slow for etcd' : 'because nothing known tells them apart'}`
       : verdict === 'pass'
         ? `: it is ${isCheaper ? 'the cheapest disk that is ' : ''}enough ${askedText(plan)}`
         : `, and probe it first: ${doubtText(plan, { ...chosen, name: 'this disk' }, mayLack)}`;

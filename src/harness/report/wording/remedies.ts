@@ -27,7 +27,7 @@ const REMEDIES: Wording<Remedy, string, string | undefined> = {
     `A lower revisionHistoryLimit of the Deployments frees ${upTo(remedy)} of replicasets, and allows fewer rollbacks.`,
   'fewer-releases': (remedy) =>
     `A shorter history of Helm’s releases frees ${upTo(remedy)} of secrets, and allows fewer rollbacks.`,
-  'fewer-objects': (remedy) => `Fewer or smaller ${remedy.kind} free ${upTo(remedy)}.`,
+  'fewer-objects': (remedy) => `Fewer or smaller objects of the kind ${remedy.kind} free ${upTo(remedy)}.`,
 };
 
 export function remedyText(remedy: Remedy, writer: string | undefined): string {
