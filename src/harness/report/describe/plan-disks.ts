@@ -61,7 +61,10 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
     },
   ];
   const { verdict, text, second } = diskText(plan);
-  return { verdict, text: beyondText(plan) ?? joined([text, untriedText(plan)], ' '), second, figures };
+  const beyond = beyondText(plan);
+  // A disk that fails does so whatever becomes of the cluster.
+  const sentences = beyond === undefined ? [text, untriedText(plan)] : [verdict === 'fail' && text, beyond];
+  return { verdict, text: joined(sentences, ' '), second, figures };
 }
 
 type Worded = Required<Pick<AnswerBlock, 'verdict' | 'text' | 'second'>>;
