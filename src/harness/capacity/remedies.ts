@@ -24,6 +24,11 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
   const unless = cluster.eventTtlS === undefined ? 'if they are kept longer' : `instead of ${formatSeconds(ttlS)}`;
   const candidates: { readonly text: string; readonly after: Cluster; readonly isForAnyEtcd?: true }[] = [
     {
+      text: 'Compact and defragment, if what the objects do not explain is history or free pages',
+      isForAnyEtcd: true,
+      after: cluster.unexplained ? { ...cluster, otherBytes: 0 } : cluster,
+    },
+    {
       text: `Keep events for ${formatSeconds(SHORTEST.eventTtlS)} ${unless} (kube-apiserver --event-ttl=${SHORTEST.eventTtlS / 60}m)`,
       after: changed('events', (kind) => ({ count: (read) => keptShare * kind.count(read) })),
     },

@@ -63,9 +63,10 @@ describe('a plan', () => {
     expect(stdout.replace(/\s+/g, ' ')).toMatch(/Cluster 300 nodes, .* at least 4\d.* Database about 3.73 GiB/);
   });
 
-  it('lets a stated database grow with the cluster', async () => {
+  it('lets only the explained part of a stated database grow with the cluster, and its range all of it', async () => {
     const { target } = await planned('--nodes=300', '--database-size=2GB', '--what-if=nodes=600', '--disk=gp3');
-    expect(target!.databaseBytes.value / 4e9).toBeCloseTo(1, 1);
+    const { value, high } = target!.databaseBytes;
+    expect([value > 2.2e9, value < 2.3e9, high > 3.8e9]).toEqual([true, true, true]);
   });
 
   it('calls only the parameters of a profile given, and says how long a rollout takes', async () => {
