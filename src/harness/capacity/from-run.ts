@@ -1,5 +1,4 @@
-/** The cluster that a run stands for. The advice of a run and `plan --run` both start from it. */
-import { quotaFor } from '../judge/index.ts';
+/** The cluster that a run stands for. */
 import { isMeasured, type Facts, type LoadObjects, type Run } from '../results/run/index.ts';
 import { COMPACT_EVERY_S, logEntriesOf, type Cluster } from './cluster.ts';
 import { measured, times } from './estimate.ts';
@@ -27,15 +26,9 @@ export function clusterOfRun(run: Run, objects: LoadObjects, compactEveryS = COM
   };
 }
 
-/** What a run stores, so that its advice has the quota of its plan. */
+/** What a run stores for `plan --run`, and the database that its load would make if it never ended. */
 export function capacityFacts(run: Run, objects: LoadObjects): Facts {
   return { objects, ...expected(clusterOfRun(run, objects)) };
-}
-
-/** The quota that a run of this load will advise, known before it starts. */
-export function quotaOfLoad(objects: LoadObjects, otherBytes = 0): number {
-  const cluster = observedCluster(observedLoad(objects, 'the profile'), { members: 1, compactEveryS: COMPACT_EVERY_S });
-  return quotaFor(expected({ ...cluster, ...(otherBytes > 0 && { otherBytes }) }).horizon.dbBytes);
 }
 
 function expected(cluster: Cluster): { expectedDbBytes: number; horizon: NonNullable<Facts['horizon']> } {

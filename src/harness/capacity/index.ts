@@ -14,9 +14,16 @@ export type { GivenObjects } from './given-objects.ts';
 export { GUIDE_SOURCE, USUAL_HORIZON } from './order.ts';
 export { plannedNeeds } from './acceptance.ts';
 export { DRIVE_YEARS } from '../judge/plan/machine.ts';
-export { makePlan, planSettingsText, todaysLoad, usualDatabaseBytes, type PlanOptions } from './plan.ts';
+export {
+  makePlan,
+  planSettingsText,
+  todaysLoad,
+  usualDatabaseBytes,
+  usualQuotaBytes,
+  type PlanOptions,
+} from './plan.ts';
 export { trendOf, withTrend } from './from-history.ts';
-export { capacityFacts, clusterOfRun, quotaOfLoad } from './from-run.ts';
+export { capacityFacts, clusterOfRun } from './from-run.ts';
 export { apiserverRequests, observeApiserver } from './apiserver.ts';
 export { ADVISED_RETENTION, findStore } from './store.ts';
 export { watchWrites } from './watch-writes.ts';

@@ -220,7 +220,7 @@ export function bytesUnderQuota({ value, high }: Estimate): number {
   return Math.max(value, Math.min(high, MOST_DATABASE_BYTES - 1));
 }
 
-function quotaRange(database: Estimate, { present }: Cluster): Estimate {
+export function quotaRange(database: Estimate, { present }: Cluster): Estimate {
   return {
     value: quotaFor(bytesUnderQuota(database), present),
     low: quotaFor(database.low, present),

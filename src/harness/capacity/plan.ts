@@ -16,7 +16,7 @@ import { carriedSize, curveOf, sizeAt } from './horizon.ts';
 import { jobsFit } from './jobs-fit.ts';
 import { withMeasuredSize } from './measured-size.ts';
 import { needsOf, type Overhead, overheadOf } from './needs.ts';
-import { diskLoadOf, limitOf, orderFor, USUAL_BURST_FACTOR, USUAL_HORIZON } from './order.ts';
+import { diskLoadOf, limitOf, orderFor, quotaRange, USUAL_BURST_FACTOR, USUAL_HORIZON } from './order.ts';
 import { remediesFor } from './remedies.ts';
 import type { ClusterNeeds, Estimate, KindNeeds, Needs, Plan } from './document.ts';
 
@@ -120,6 +120,14 @@ export function todaysLoad(given: Cluster): DiskLoad {
   const overhead = overheadOf(given);
   const cluster = completed(given, [], overhead);
   return diskLoadOf(cluster, needsOf(cluster, overhead));
+}
+
+/** The quota of a plan with the usual growth and months. */
+export function usualQuotaBytes(given: Cluster): number {
+  const overhead = overheadOf(given);
+  const cluster = completed(given, [], overhead);
+  const growth = (1 + USUAL_HORIZON.growthPerMonth) ** USUAL_HORIZON.months;
+  return quotaRange(times(needsOf(cluster, overhead).databaseBytes, growth), cluster).value;
 }
 
 /** The load that a run has shown, in relation to that of the planned cluster. */

@@ -3,7 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { shellWord } from '../../common/base/shell.ts';
-import { objectsOf, type Plan, quotaOfLoad } from '../capacity/index.ts';
+import type { Plan } from '../capacity/index.ts';
 import { hostFacts } from '../host/environment.ts';
 import { LOADS_MISSING, overloadsSharedDisk } from '../judge/index.ts';
 import { type ProbeOptions, runProbe } from '../probe/index.ts';
@@ -113,7 +113,7 @@ async function assess(
   const profiles = profilesOf(args, context, DEFAULT_PROFILES);
   const spec = targetSpec({ ...args, members: args.members ?? membersFor(args, profiles) }, context);
   const isStartedHere = spec.kind !== 'endpoints';
-  const facts = await peerFacts(args, context);
+  const peers = await peerFacts(args, context);
   const path = args.path ?? (isStartedHere ? '.' : undefined);
   const onDisk = isStartedHere && spec.dataRoot === undefined && path !== undefined;
   let specOnDisk = onDisk ? { ...spec, dataRoot: path } : spec;
@@ -123,10 +123,9 @@ async function assess(
   // The heaviest of the default loads is the default of a probe.
   const isChosen = args.profile.length + args.set.length > 0 || (args.rateScale ?? 1) !== 1;
   const load = plan ? loadOfPlan(plan) : probedLoad(described, isChosen ? scaled : []);
-  const quotas = scaled.map((one) => quotaOfLoad(objectsOf(one, {}), args.backup?.bytes));
+  const facts = { ...peers, ...definedOf({ plannedQuotaBytes: load.advisedQuotaBytes }) };
   const options = {
     ...load,
-    advisedQuotaBytes: Math.max(load.database?.quotaBytes ?? 0, ...quotas),
     durationFlag: ASSESS_OPTIONS.probeDurationS.flag,
     ...definedOf({
       durationS,

@@ -123,6 +123,12 @@ export function clusterOfSize({ nodes, pods, databaseBytes }: ClusterArguments):
   return withGivenSize(cluster, databaseBytes);
 }
 
+/** What `plan` assumes for this profile. */
+export function clusterOfProfile(profile: Profile, databaseBytes: number | undefined): Cluster {
+  const settings = { members: DEFAULT_MEMBERS, compactEveryS: COMPACT_EVERY_S };
+  return withGivenSize(observedCluster(observeProfile(profile), settings), databaseBytes);
+}
+
 export function withGivenSize(cluster: Cluster, fileBytes: number | undefined): Cluster {
   return fileBytes ? { ...cluster, measured: { fileBytes, hasSizes: true, isGiven: true } } : cluster;
 }

@@ -1,28 +1,47 @@
 /** What a probe writes, and which room it asks for. One description of a cluster gives the same test in every command. */
 import { definedOf } from '../../common/base/defined.ts';
-import { type Plan, plannedNeeds, todaysLoad, plannedSize } from '../capacity/index.ts';
+import { type Plan, plannedNeeds, plannedSize, todaysLoad, usualQuotaBytes } from '../capacity/index.ts';
 import { quotaFor } from '../judge/index.ts';
 import { writesOf } from '../judge/plan/index.ts';
 import type { ProbeOptions } from '../probe/index.ts';
 import { type Profile, writeChains } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
-import { clusterOfSize } from './plan-cluster.ts';
+import { clusterOfProfile, clusterOfSize } from './plan-cluster.ts';
 import { readPlan } from './plan-file.ts';
 import { type ClusterArguments, heaviestOf, OF_LOAD, profilesOf, statedCluster, without } from './your-cluster.ts';
 
-type ProbedLoad = Pick<ProbeOptions, 'profile' | 'plan' | 'cluster' | 'database'>;
+type ProbedLoad = Pick<ProbeOptions, 'profile' | 'plan' | 'cluster' | 'database' | 'advisedQuotaBytes'>;
 
 export function loadOfPlan(plan: Plan): ProbedLoad {
   const needs = plannedNeeds(plan);
+  const quotaBytes = plannedSize(plan).quotaBytes.value;
   return {
     plan: needs,
-    database: { sizeBytes: needs.databaseBytes, quotaBytes: plannedSize(plan).quotaBytes.value, isGiven: true },
+    database: { sizeBytes: needs.databaseBytes, quotaBytes, isGiven: true },
+    advisedQuotaBytes: quotaBytes,
     cluster: plan.target ? { nodes: plan.target.nodes, pods: plan.target.pods } : (plan.cluster ?? {}),
   };
 }
 
-/** A cluster of which only the size is known gets the load and the room of its plan. Otherwise the heaviest of `profiles` counts. */
+/**
+ * The quota that `plan` orders with the same options. Undefined if they give no size: a profile alone is a test, and says nothing about
+ * how large the user's cluster is.
+ */
+export function plannedQuotaBytes(args: ClusterArguments, profiles: readonly Profile[]): number | undefined {
+  const { profile, set, databaseBytes } = args;
+  const hasSize = (args.nodes ?? args.pods) !== undefined;
+  const lasting = set.length > 0 || (hasSize && profile.length > 0) ? heaviestOf(profiles) : undefined;
+  if (lasting !== undefined) return usualQuotaBytes(clusterOfProfile(lasting, databaseBytes));
+  if (hasSize) return usualQuotaBytes(clusterOfSize(args));
+  return databaseBytes ? quotaFor(databaseBytes) : undefined;
+}
+
 export function probedLoad(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
+  return { ...writtenLoad(args, profiles), ...definedOf({ advisedQuotaBytes: plannedQuotaBytes(args, profiles) }) };
+}
+
+/** A cluster of which only the size is known gets the load and the room of its plan. Otherwise the heaviest of `profiles` counts. */
+function writtenLoad(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
   if ((args.nodes ?? args.pods) !== undefined && args.profile.length + args.set.length === 0) {
     const load = todaysLoad(clusterOfSize(args));
     const { databaseBytes, quotaBytes } = load;

@@ -1,8 +1,9 @@
 /** Drives one workload profile against a target. */
+import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { generatorsOn, startGeneratorPods, type StartedAgents } from '../fleet/index.ts';
-import type { Run } from '../results/run/index.ts';
+import type { Facts, Run } from '../results/run/index.ts';
 import { assertActionsAllowed, parseSlo, searchKnee, withObjective, type RunProfileOptions } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
@@ -10,6 +11,7 @@ import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
 import { forTarget, LOAD_OPTIONS, measureCeiling, measureLoad, type LoadArguments } from './load-options.ts';
 import { grouped, option, text, toggle, type Kind } from './options.ts';
+import { plannedQuotaBytes } from './probed-load.ts';
 import { assertPlace, EXECUTABLE_OPTION, KUBERNETES_OPTIONS, kubernetesOptions, startOnHosts } from './remote-hosts.ts';
 import { withSnapshot } from './started-members.ts';
 import { peerFacts, targetSpec } from './target-options.ts';
@@ -95,7 +97,7 @@ async function runLoad(
   context: TaskContext,
 ): Promise<Run> {
   const { clock, progress } = context;
-  const facts = await peerFacts(args, context);
+  const facts = { ...(await peerFacts(args, context)), ...quotaFacts(profile, args, context) };
   await checkLoad([profile], spec, args);
   const search = {
     slo: args.slo ?? parseSlo(DEFAULT_SLO),
@@ -114,6 +116,13 @@ async function runLoad(
   } finally {
     await agents?.close();
   }
+}
+
+/** A profile that is typed after `run` is the test. Only one in the settings is a part of the user's cluster. */
+function quotaFacts(profile: Profile, args: RunArguments, { presetFlags = [] }: TaskContext): Facts {
+  const databaseBytes = args.backup?.bytes ?? args.databaseBytes;
+  const described = { ...args, databaseBytes, profile: presetFlags.includes('--profile') ? args.profile : [] };
+  return definedOf({ plannedQuotaBytes: plannedQuotaBytes(described, [profile]) });
 }
 
 /** Throws OperationError unless every host or pod can send load. */

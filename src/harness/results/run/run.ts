@@ -376,6 +376,8 @@ const FactsSchema = storedObject({
   peerRtt: PeerRttSchema.optional(),
   /** From --strict-commits. */
   isStrict: z.literal(true).optional(),
+  /** What a plan orders for the user's cluster. Absent if nobody described that cluster. */
+  plannedQuotaBytes: z.number().positive().optional(),
   expectedDbBytes: z.number().nonnegative().optional(),
   objects: LoadObjectsSchema.optional(),
   /** The database that the quota must hold at the end of a plan. */
