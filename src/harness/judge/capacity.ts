@@ -1,29 +1,29 @@
 /** Quota, compaction retention and snapshot count, which depend on how much the cluster writes. */
-import type { Facts } from '../results/run/index.ts';
-import { isBundled, type Case } from './evidence.ts';
-import { quotaFor } from './quota.ts';
+import type { Case } from './evidence.ts';
+import { QUOTA_BY_SIZE, quotaFor } from './quota.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
-const { apiserverCompaction, quotaMax, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
+const { quotaMax, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
 
 export type CapacityGround =
-  | Ruling<'no-size' | 'bundled' | 'apiserver-compacts' | 'without-kubernetes'>
+  | Ruling<'no-cluster' | 'apiserver-compacts' | 'without-kubernetes'>
   | Ruling<'no-count' | 'trims-log' | 'short-log' | 'frequent-snapshots'>
-  | Ruling<'over-maximum' | 'present-size' | 'write-rate' | 'long-log', { measured: number }>
-  | Ruling<'expected-size', { measured: number; willGrow: boolean }>
-  | Ruling<'horizon', NonNullable<Facts['horizon']>>
-  | Ruling<'growth' | 'history', { measured: number; spanS: number }>;
+  | Ruling<'over-maximum' | 'planned-quota' | 'present-size' | 'lasting-load', { measured: number }>
+  | Ruling<'write-rate' | 'long-log', { measured: number }>;
 
-/** `measured` is the size of the database: today, or when it has grown. */
-export type QuotaNeed = Ruling<
-  'has' | 'grows',
-  { needed: number; measured: number; months: number | undefined; isNearQuota: boolean }
->;
+/** `measured` is the quota of the plan, or the size of the database. */
+export type QuotaNeed = Ruling<'planned' | 'has', { needed: number; measured: number; isNearQuota: boolean }>;
+
+type QuotaAdvice = SettingAdvice<'quota-backend-bytes', CapacityGround> & {
+  readonly need?: QuotaNeed;
+  /** Only if the size of the user's cluster is unknown. */
+  readonly cases?: typeof QUOTA_BY_SIZE;
+};
 
 export type CapacityAdvice =
-  | (SettingAdvice<'quota-backend-bytes', CapacityGround> & { readonly need?: QuotaNeed })
+  | QuotaAdvice
   | (SettingAdvice<'auto-compaction-retention', CapacityGround> & { readonly isByRevision: boolean })
   | SettingAdvice<'snapshot-count', CapacityGround>;
 
@@ -31,47 +31,37 @@ export function capacity(context: Case): CapacityAdvice[] {
   return [quota(context), retention(context), snapshotCount(context)];
 }
 
-function quota(context: Case): CapacityAdvice {
-  const { run, facts } = context;
+/** The user's cluster decides: its plan, or the database that it has. A test load ends, so its size orders nothing. */
+function quota({ run, facts }: Case): QuotaAdvice {
   const id = 'quota-backend-bytes';
   const { isQuotaRaised } = run.target.fill ?? run.target;
   const current = isQuotaRaised ? null : (run.target.settings?.quotaBackendBytes ?? null);
-  const size = expectedSize(context);
-  if (size === undefined) return { id, ...compareValues(current, null), because: [{ id: 'no-size' }] };
-  const fileBytes = run.server.dbSizeBytes ?? 0;
-  const recommended = quotaFor(size.bytes, { fileBytes, quotaBytes: current ?? undefined });
-  const [measured, usual] = [Math.max(size.bytes, fileBytes), quotaFor(size.bytes, { fileBytes })];
-  const { because } = size;
-  if (usual > quotaMax.value) because.unshift({ id: 'over-maximum', measured });
-  if (isBundled(run) && facts.expectedDbBytes === undefined) because.push({ id: 'bundled' });
-  const need: QuotaNeed = {
-    id: measured === fileBytes ? 'has' : 'grows',
-    measured,
-    needed: usual > recommended ? measured : usual,
-    months: measured === facts.horizon?.dbBytes ? facts.horizon.months : undefined,
-    isNearQuota: current !== null && measured < current && current < recommended,
-  };
-  return { id, ...compareValues(current, recommended), because, need };
+  const { plannedQuotaBytes: plannedBytes = 0, expectedDbBytes } = facts;
+  const fileBytes = (run.target.kind === 'endpoints' && run.server.dbSizeBytes) || 0;
+  const lasting: CapacityGround[] = expectedDbBytes ? [{ id: 'lasting-load', measured: expectedDbBytes }] : [];
+  if (plannedBytes === 0 && fileBytes === 0) {
+    return { id, ...compareValues(current, null), because: [{ id: 'no-cluster' }, ...lasting], cases: QUOTA_BY_SIZE };
+  }
+  const recommended = quotaFor(0, { fileBytes, quotaBytes: Math.max(current ?? 0, plannedBytes) });
+  const forFile = fileBytes && Math.min(recommended, quotaFor(fileBytes));
+  const isNearQuota = current !== null && fileBytes < current && current < recommended;
+  const need: QuotaNeed =
+    plannedBytes >= forFile
+      ? { id: 'planned', needed: plannedBytes, measured: plannedBytes, isNearQuota: false }
+      : { id: 'has', needed: forFile, measured: fileBytes, isNearQuota };
+  const usual = Math.max(plannedBytes, quotaFor(fileBytes));
+  const because: (CapacityGround | false)[] = [
+    usual > quotaMax.value && { id: 'over-maximum', measured: usual },
+    plannedBytes > 0 && { id: 'planned-quota', measured: plannedBytes },
+    fileBytes > 0 && { id: 'present-size', measured: fileBytes },
+  ];
+  return { id, ...compareValues(current, recommended), because: [...because.filter((one) => !!one), ...lasting], need };
 }
 
-function expectedSize({ run, facts }: Case): { bytes: number; because: CapacityGround[] } | undefined {
-  const { expectedDbBytes: measured, horizon } = facts;
-  if (measured !== undefined) {
-    const because: CapacityGround[] = [{ id: 'expected-size', measured, willGrow: horizon !== undefined }];
-    if (horizon !== undefined) because.push({ ...horizon, id: 'horizon' });
-    return { bytes: Math.max(measured, horizon?.dbBytes ?? 0), because };
-  }
-  // Runs that were stored without an expected size only tell how fast the database grew under the load.
-  const { dbSizeStartBytes: start = null, dbSizeBytes: end } = run.server;
-  if (start === null || end === null || run.durationS <= 0 || end <= start) {
-    if (run.target.kind !== 'endpoints' || end === null) return undefined;
-    return { bytes: end, because: [{ id: 'present-size', measured: end }] };
-  }
-  // With a compaction every R seconds, up to 2 R seconds of history remain.
-  const spanS = 2 * apiserverCompaction.value;
-  const bytes = start + ((end - start) / run.durationS) * spanS;
-  const growth: CapacityGround = { id: 'growth', measured: end - start, spanS: run.durationS };
-  return { bytes, because: [growth, { id: 'history', measured: bytes, spanS }] };
+/** For members whose quota a load has filled: one that this load does not fill, however long it runs. */
+export function quotaForLoad({ run, facts }: Case): number {
+  const fileBytes = Math.max(run.server.dbSizeBytes ?? 0, run.target.settings?.quotaBackendBytes ?? 0);
+  return quotaFor(facts.expectedDbBytes ?? 0, { fileBytes });
 }
 
 /** In Kubernetes no value helps, because kube-apiserver compacts the history itself. */

@@ -65,11 +65,6 @@ function figure(verdict: Verdict, evidence: Timed): DiskFigure {
   return { band: bandOf(evidence.measured), isUndecided: verdict === 'inconclusive', evidence };
 }
 
-/** Whether the run measured the bundled cluster instead of etcd. */
-export function isBundled(run: MeasuredRun): boolean {
-  return run.target.kind === 'bundled';
-}
-
 export function isOnOneMachine({ target }: MeasuredRun): boolean {
   return target.kind !== 'endpoints' || target.colocated === true;
 }

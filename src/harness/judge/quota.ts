@@ -1,6 +1,16 @@
 /** Which quota a database needs. */
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
+/**
+ * The quota that fits a cluster with up to so many nodes. Source: what `plan --nodes N` orders with its usual pods, objects and growth
+ * for a round number of nodes.
+ */
+export const QUOTA_BY_SIZE: readonly { readonly nodes: number; readonly quotaBytes: number }[] = [
+  { nodes: 500, quotaBytes: 2 * 2 ** 30 },
+  { nodes: 1000, quotaBytes: 4 * 2 ** 30 },
+  { nodes: 2000, quotaBytes: 8 * 2 ** 30 },
+];
+
 /** What is known of an etcd that exists. */
 export interface PresentDatabase {
   /** The file, with its unused pages: etcd compares this with the quota. */

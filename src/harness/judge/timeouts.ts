@@ -30,6 +30,9 @@ export type TimeoutAdvice = SettingAdvice<'heartbeat-interval' | 'election-timeo
 
 /** What the timeouts depend on, from a Run or from probes. */
 interface TimeoutCase {
+  /** Those of the members. */
+  readonly current: Settings;
+  /** Those that the user has chosen, and that are kept if they are long enough. */
   readonly settings: Settings;
   readonly rtt: Timed | undefined;
   readonly unknown: UnknownRtt;
@@ -39,8 +42,13 @@ interface TimeoutCase {
 
 export function timeouts(context: Case): TimeoutAdvice[] {
   const { run } = context;
+  const { kind, settings: current = {} } = run.target;
+  // The defaults of members that were started for the run are nobody's choice.
+  const hasDefaults =
+    current.heartbeatIntervalMs === heartbeatDefault.value && current.electionTimeoutMs === electionDefault.value;
   return adviseTimeouts({
-    settings: run.target.settings ?? {},
+    current,
+    settings: kind !== 'endpoints' && hasDefaults ? {} : current,
     rtt: peerRtt(context),
     unknown: { id: run.target.members === 1 ? 'one-member' : isOnOneMachine(run) ? 'one-machine' : 'no-rtt' },
     disk: diskFigure(context),
@@ -57,6 +65,7 @@ export function timeoutsForPeers(probes: readonly Probe[], peers: readonly Probe
   const farthest = farthestPeer(peers);
   const { size } = new Set(peers.map((peer) => peer.address));
   return adviseTimeouts({
+    current: {},
     settings: {},
     rtt: farthest && { id: 'probed-rtt', measured: farthest.rtt.meanMs, ...farthest, peers: size },
     unknown: { id: 'local-peers', port: peers[0]!.address.split(':').at(-1)! },
@@ -85,8 +94,8 @@ function isLoopback(address: string): boolean {
 }
 
 function adviseTimeouts(context: TimeoutCase): TimeoutAdvice[] {
-  const { settings, rtt, unknown, disk, longest } = context;
-  const { heartbeatIntervalMs = null, electionTimeoutMs = null } = settings;
+  const { current, settings, rtt, unknown, disk, longest } = context;
+  const { heartbeatIntervalMs = null, electionTimeoutMs = null } = current;
   const heartbeat = { id: 'heartbeat-interval', need: heartbeatNeed(rtt?.measured, settings) } as const;
   const election = { id: 'election-timeout', need: electionNeed(heartbeat.need.needed, context) } as const;
   const electionFor = (syncMs: number): number => plannedTimeouts(0, syncMs, settings).electionMs;

@@ -44,8 +44,6 @@ export interface DataTable {
   readonly rows: readonly (readonly Cell[])[];
   /** Aligns the cells as words, not as numbers. */
   readonly words?: boolean;
-  /** A terminal breaks the last column into lines. */
-  readonly wrapsLast?: boolean;
   /** Left out on a terminal. */
   readonly note?: string | undefined;
 }
@@ -65,6 +63,8 @@ export interface CheckRow {
   readonly value: string;
   /** What the value is judged by: `limit 10 ms`. */
   readonly limit: string;
+  /** How much of its limit the figure uses: 1 is at the limit. A page draws it as a bar. */
+  readonly share?: number | undefined;
 }
 
 /** Failures come first. Other rows keep their order. */
@@ -78,6 +78,8 @@ export interface AnswerBlock {
   readonly subject: string;
   readonly verdict?: Verdict | undefined;
   readonly text: string;
+  /** The start of `text`, if that only states conditions. A page sets it in small type, so that the headline is the answer. */
+  readonly lead?: string;
   /** Puts the verdict as a word before a text that does not start with Yes or No. */
   readonly namesVerdict?: boolean;
   readonly partial?: boolean | undefined;
@@ -89,7 +91,7 @@ export interface AnswerBlock {
   readonly figures?: readonly Figure[];
   readonly checks?: readonly CheckRow[];
   /** What to set in etcd. */
-  readonly settings?: DataTable;
+  readonly settings?: readonly Block[];
   /** What the rows cannot say. */
   readonly notes?: readonly Item[];
   /** What to do, in a sentence or two each. */
@@ -98,7 +100,7 @@ export interface AnswerBlock {
 
 /** As a format gets it: a list that was left out is empty. */
 export type Answer = AnswerBlock & Required<Pick<AnswerBlock, keyof typeof NO_LISTS>>;
-const NO_LISTS = { figures: [], checks: [], notes: [], next: [] };
+const NO_LISTS = { figures: [], checks: [], notes: [], next: [], settings: [] };
 
 export interface Section {
   readonly title: string;

@@ -29,7 +29,7 @@ import type { ReportOptions, Result, ResultOf } from './result.ts';
 type Describe<Of> = (result: Of, options: ReportOptions) => Blocks;
 
 const DESCRIPTIONS: { readonly [Kind in Result['kind']]: Describe<ResultOf<Kind>> } = {
-  run: (run) => describeRun(run),
+  run: describeRun,
   runs: describeRuns,
   assessment: describeAssessment,
   'disk-comparison': describeDiskComparison,

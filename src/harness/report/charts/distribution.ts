@@ -34,7 +34,7 @@ export function fsyncChart(
   ];
   return {
     title,
-    caption: `Number of ${calls} by duration. The p99 must be below the limit of ${formatMs(budgetMs)}. Both axes are logarithmic.`,
+    caption: `Number of ${calls} by duration. The p99 must be below the limit of ${formatMs(budgetMs)}, so one call in a hundred may be over it. Both axes are logarithmic.`,
     legend: [
       { label: 'within the limit', mark: 'area', colour: 'accent' },
       { label: `over the limit`, mark: 'area', colour: 'fail' },

@@ -1,3 +1,4 @@
+import { checksOf } from '../../judge/index.ts';
 import { combineSyncs } from '../../results/merged-series.ts';
 import { formatCount, formatMs, formatRate, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { largest } from '../../results/stats/index.ts';
@@ -22,9 +23,15 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
   const seconds = probe.series ?? [];
   if (seconds.length < 2) return undefined;
   const spanS = spanOf(seconds);
+  const isCrossed = seconds.some(({ max }) => max >= budgetMs);
+  const isPassed = checksOf(probe).some(({ id, verdict }) => id === 'wal-fsync' && verdict === 'pass');
+  const allowed =
+    isCrossed && isPassed
+      ? ` Single seconds may cross it: the limit is for the p99 of all syncs together, which was ${formatMs(probe.walFsyncMs.p99!)}.`
+      : '';
   return withMarks(marksOf(probe), spanS, {
     title: 'Latency over time',
-    caption: `The latency that is compared with the limit, for each second. The red line is the limit of ${formatMs(budgetMs)}. The latency axis is logarithmic.`,
+    caption: `The latency that is compared with the limit, for each second. The red line is the limit of ${formatMs(budgetMs)}.${allowed} The latency axis is logarithmic.`,
     legend: linesLegend(LATENCY_LINES, budgetMs),
     height: 210,
     layers: (width) => {

@@ -2,12 +2,12 @@
 import { isOfProbe, loadVerdict } from '../../judge/index.ts';
 import { assessmentDecision } from '../wording/run/result.ts';
 import { countOf, formatMs, type Probe, type Recommendation, type Run, type Verdict } from '../../results/run/index.ts';
-import { type AnswerBlock, type CheckRow, type Item, worstMarksFirst } from '../blocks.ts';
+import { type AnswerBlock, type CheckRow, flat, type Item, worstMarksFirst } from '../blocks.ts';
 import type { ResultOf } from '../result.ts';
-import { settingsTable } from './advice.ts';
-import { joined, orDash } from './parts.ts';
+import { joined, orDash, shareOf } from './parts.ts';
 import { probeNotes, probeRows, probeSentence, testedText } from './probe-summary.ts';
 import { conditionsText, loadName, responseLimitMs } from './run-answer.ts';
+import { settingsInShort } from './settings.ts';
 
 export function assessmentSummary(
   { verdict, runs, decision = assessmentDecision(runs) }: ResultOf<'assessment'>,
@@ -44,7 +44,7 @@ export function assessmentSummary(
         ? probeSentence(probe, verdict)
         : loadSentence(verdict, deciding && loadName(deciding), probe),
     checks: worstMarksFirst([...rows, ...runs.map((run) => loadRow(run, verdict))]),
-    settings: settingsTable(recommendations),
+    settings: flat(settingsInShort(recommendations, runs[0]!)),
     notes,
     next: [joined(next, ' ')].filter(Boolean),
   };
@@ -70,5 +70,6 @@ function loadRow(run: Run, whole: Verdict): CheckRow {
   }
   const limitMs = responseLimitMs(run);
   const limit = joined([limitMs !== undefined && `limit ${formatMs(limitMs)}`, '(response p99)'], ' ');
-  return { mark: verdict, name, value: orDash(run.total.responseMs, 'p99'), limit };
+  const { responseMs } = run.total;
+  return { mark: verdict, name, value: orDash(responseMs, 'p99'), limit, share: shareOf(responseMs.p99, limitMs) };
 }

@@ -19,13 +19,14 @@ import { answer, type Blocks, chart, folded, type Item, note, onPage, paragraph,
 import { fsyncChart } from '../charts/distribution.ts';
 import { probeLatencyChart } from '../charts/probe-over-time.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
-import { actionsFor, remarks, settingsSection } from './advice.ts';
+import { actionsFor, remarks } from './advice.ts';
 import { assessmentSummary } from './assessment-summary.ts';
 import { paceText } from './pace.ts';
 import { ifKnown, joined, machineText, orDash, percentiles, reasonList, runAgain, whatToDo } from './parts.ts';
 import { budgetOf } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
+import { settingsSection } from './settings.ts';
 import { snapshotTable } from './snapshot.ts';
 
 export function describeAssessment(result: ResultOf<'assessment'>, { links = [], summary }: ReportOptions): Blocks {
@@ -73,6 +74,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
   return [
     answer({ ...head, about: joined([place, targetText(first)]), startedAt: first.startedAt }),
     whatToDo(actions),
+    settingsSection(recommendations, first),
     section(
       'Loads',
       table({ columns: ['Load', 'Result', ...LOAD_COLUMNS], rows, note: 'p50 and p99 are response times.' }),
@@ -98,7 +100,6 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
         chart('disk-fsync', () => fsyncChart(probe.walFsyncMs, budgetOf(probe))),
         folded('More about the disk', probeEvidence(probe)),
       ),
-    settingsSection(recommendations),
     runAgain(first.command, first.environment),
   ];
 }

@@ -17,11 +17,11 @@ import {
   section,
   table,
 } from '../blocks.ts';
-import { settingsSection } from './advice.ts';
 import { AND, OR, byPercentile, ifKnown, joined, machineFacts, machineText, percentiles, runAgain } from './parts.ts';
 import { probeReasons } from './probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
 import { probeEvidence } from './probe-evidence.ts';
+import { settingsSection } from './settings.ts';
 
 export function describeFleet(fleet: Fleet): Blocks {
   const { hosts, storageClasses } = fleet;

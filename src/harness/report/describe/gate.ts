@@ -246,5 +246,7 @@ function checkRow(result: MetricResult): CheckRow {
     name: nameOf(result),
     value: change && range ? `${change} (${range})` : (change ?? range ?? ''),
     limit: joined([figuresOf(result).join('\u00a0→\u00a0'), limitText(result, '\u00a0')], ', '),
+    // Where a count of pairs decides, the change is not what is limited.
+    share: change && result.smallestEffect && !result.worseIn ? Math.max(0, excessOf(result)) : undefined,
   };
 }

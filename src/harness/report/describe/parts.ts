@@ -1,6 +1,13 @@
 /** Parts that several reports have in common. */
 import { cpuNoise } from '../../judge/gate/machine-speed.ts';
-import { type Environment, formatBytes, formatMs, type Latency, type Run } from '../../results/run/index.ts';
+import {
+  type Check,
+  type Environment,
+  formatBytes,
+  formatMs,
+  type Latency,
+  type Run,
+} from '../../results/run/index.ts';
 import {
   type Blocks,
   chart,
@@ -25,6 +32,11 @@ export function joined(parts: readonly (string | false | null | undefined)[], se
 
 export function ifKnown<Value>(value: Value | null | undefined, format: (value: Value) => string): string | undefined {
   return value === null || value === undefined ? undefined : format(value);
+}
+
+/** For the bar of a check. Undefined unless both figures are known, and the `whole` is above zero. */
+export function shareOf(part: number | null | undefined, whole: number | undefined): number | undefined {
+  return typeof part === 'number' && whole ? part / whole : undefined;
 }
 
 /** For an estimate, which is not exact to three digits. */
@@ -92,6 +104,15 @@ export function machineFacts(machine: Environment | undefined): Fact[] {
 export function speedText(run: Run): string | undefined {
   const noise = ifKnown(cpuNoise(run), (one) => `noisy: ${noiseText(one)}`);
   return ifKnown(run.cpuSuite, ({ p50Ms }) => joined([`${formatMs(p50Ms)} for a round of the CPU suite`, noise], '; '));
+}
+
+/** A time uses a share of its limit, and a load a share of what the volume has. */
+export function shareOfCheck({
+  measured,
+  needed,
+  unit,
+}: Pick<Check, 'measured' | 'needed' | 'unit'>): number | undefined {
+  return unit === undefined || unit === 'ms' ? shareOf(measured, needed) : shareOf(needed, measured);
 }
 
 export const AND = new Intl.ListFormat('en-GB');

@@ -16,8 +16,10 @@ import {
   section,
   table,
 } from '../blocks.ts';
+import type { SettingFormat } from '../wording/settings-text.ts';
 import { ifKnown, joined, OR, roughly } from './parts.ts';
 import { figureText, speedText, volumeReasons, volumeTable } from './plan-volume.ts';
+import { forDistributions } from './settings-lines.ts';
 
 /** Name, use today, and the figure of etcd's guide beside the recommendation. */
 function useTable(plan: Plan): DataTable {
@@ -95,7 +97,14 @@ export function settingsFact({ settings, presentQuotaBytes }: Plan): Fact {
 }
 
 export function settingsToPaste(plan: Plan): Blocks {
-  return section('Settings of etcd (keep higher values)', paste(planSettingsText(plan, 'flags').trimEnd()));
+  const linesIn = (format: SettingFormat): Blocks => paste(planSettingsText(plan, format).trimEnd());
+  const roundTrip = plan.inputs.find(({ name }) => name.includes('round trip'));
+  return section(
+    'Settings of etcd (keep higher values)',
+    linesIn('flags'),
+    note(roundTrip && `The timeouts are for ${roundTrip.name} (${roundTrip.origin}).`),
+    forDistributions(linesIn),
+  );
 }
 
 /** A summary has no section, so that the commands count among its lines. */

@@ -15,7 +15,7 @@ import {
   type Verdict,
 } from '../../results/run/index.ts';
 import { type AnswerBlock, type CheckRow, type Item, type Mark, MARKS, worstMarksFirst } from '../blocks.ts';
-import { joined } from './parts.ts';
+import { joined, shareOfCheck } from './parts.ts';
 import { isFioTest, isRemark, neighbourText, p99Name } from './probe-answer.ts';
 
 export function probeSummary(
@@ -97,6 +97,7 @@ function rowOf(probe: Probe, check: Check): CheckRow {
     name,
     value: measured === undefined ? 'not measured' : besideLimit(measured, needed, format),
     limit: `${word} ${format(needed)}${period}`,
+    share: shareOfCheck(check),
   };
 }
 

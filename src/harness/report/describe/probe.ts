@@ -5,12 +5,12 @@ import { formatCount, formatInstant, formatMs, formatSeconds, type Probe } from 
 import { answer, type Blocks, chart, detail, inShort, line, list, note, paragraph, section, table } from '../blocks.ts';
 import { historyChart } from '../charts/history.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
-import { settingsSection } from './advice.ts';
 import { ifKnown, joined, machineText, runAgain } from './parts.ts';
 import { budgetOf, probeReasons, probeRemarks, probeVerdictLine } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { probeSummary } from './probe-summary.ts';
+import { settingsSection } from './settings.ts';
 
 export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, details }: ReportOptions = {}): Blocks {
   const { path, volume, partial, startedAt, environment, history = [] } = probe;

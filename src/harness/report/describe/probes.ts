@@ -16,11 +16,11 @@ import {
   table,
 } from '../blocks.ts';
 import type { ReportOptions, ResultOf } from '../result.ts';
-import { settingsSection } from './advice.ts';
 import { byPercentile, ifKnown, joined, orDash } from './parts.ts';
 import { probeHeadline } from './probe-answer.ts';
 import { decidingText, testedText } from './probe-summary.ts';
 import { describeProbe, historySection } from './probe.ts';
+import { settingsSection } from './settings.ts';
 
 export function describeProbes({ probes, history }: ResultOf<'probes'>, options: ReportOptions): Blocks {
   const byTime = probes.toSorted((a, b) => (a.startedAt ?? '').localeCompare(b.startedAt ?? ''));

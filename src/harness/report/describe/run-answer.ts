@@ -1,10 +1,10 @@
 /** The verdict of a run in words. */
 import { isMiss, loadReasons, loadVerdict } from '../../judge/index.ts';
 import { NOTHING_MEASURED, withNext } from '../wording/run/reasons.ts';
-import { clusterText, formatBytes, formatMs, isMeasured } from '../../results/run/index.ts';
+import { clusterText, figureAt, formatBytes, formatMs, isMeasured } from '../../results/run/index.ts';
 import type { Reason, Run, RunCause } from '../../results/run/index.ts';
 import { type CheckRow, type Item, MARKS } from '../blocks.ts';
-import { joined } from './parts.ts';
+import { joined, shareOf, shareOfCheck } from './parts.ts';
 
 const MODEL_TRUST = {
   measured: 'a probe',
@@ -72,17 +72,40 @@ function missedText(run: Run, { cause, because }: RunCause): string {
 }
 
 /** A row for each limit, and a note for what a row cannot say. */
-export function limitRows(reasons: readonly Reason[]): { checks: CheckRow[]; notes: Item[] } {
-  const marked = reasons.map((reason) => ({
+export function limitRows(run: Run): { checks: CheckRow[]; notes: Item[] } {
+  const marked = (run.reasons ?? []).map((reason) => ({
     ...reason,
     mark: reason.isWarning ? ('warning' as const) : reason.verdict,
   }));
   return {
-    checks: marked.flatMap(({ mark, row }) => (row ? { mark, ...row } : [])),
+    checks: marked.flatMap((reason) => {
+      const { mark, row } = reason;
+      return row && !isRepeated(reason, run) ? { mark, ...row, share: shareOfLimit(reason, run) } : [];
+    }),
     notes: marked.flatMap(({ mark, note: text }, i) =>
       text && marked.findIndex(({ note }) => note === text) === i ? { mark, text } : [],
     ),
   };
+}
+
+const ERROR_METRICS = ['total.errors', 'total.errorShare'];
+
+/** The count of errors, their share, and the share of completed requests are one fact, unless requests were never sent. */
+function isRepeated({ metric, verdict }: Reason, { reasons = [], total }: Run): boolean {
+  // The worst reason is the first.
+  const errors = reasons.find((one) => one.row !== undefined && ERROR_METRICS.includes(one.metric));
+  if (errors === undefined) return false;
+  if (ERROR_METRICS.includes(metric)) return metric !== errors.metric;
+  const isOnlyErrors = verdict === errors.verdict && total.completed + total.errors >= total.scheduled;
+  return metric === 'total.completedShare' && (verdict === 'pass' || isOnlyErrors);
+}
+
+function shareOfLimit(reason: Reason, run: Run): number | undefined {
+  if (reason.needed !== undefined) return shareOfCheck(reason);
+  const [threshold, other] = run.profile.thresholds?.filter(({ metric }) => metric === reason.metric) ?? [];
+  if (threshold === undefined || other !== undefined || threshold.comparison === '=') return undefined;
+  const measured = figureAt(run, reason.metric);
+  return threshold.comparison.startsWith('<') ? shareOf(measured, threshold.value) : shareOf(threshold.value, measured);
 }
 
 function handledText(run: Run): string {

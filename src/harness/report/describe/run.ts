@@ -4,6 +4,7 @@ import { causeText } from '../wording/run/findings.ts';
 import { harmlessAdvice } from '../wording/run/result.ts';
 import {
   clauseOf,
+  countOf,
   formatMs,
   formatRate,
   formatSeconds,
@@ -18,48 +19,73 @@ import {
   answer,
   type Blocks,
   cards,
+  type CheckRow,
   type Fact,
   type Figure,
+  flat,
   type Item,
   list,
   note,
   onPage,
   paragraph,
   section,
+  worstMarksFirst,
 } from '../blocks.ts';
 import { timeSpentChart } from '../charts/time-spent.ts';
-import { findingCard, remarks, settingsSection, settingsTable } from './advice.ts';
+import type { ReportOptions } from '../result.ts';
+import { findingCard, remarks, settingChanges } from './advice.ts';
 import { coverageText, leftOutText, paceText } from './pace.ts';
 import { ifKnown, joined, machineText, orDash, runAgain, speedText } from './parts.ts';
 import { budgetOf } from './probe-answer.ts';
-import { isExplained, limitRows, runHeadline } from './run-answer.ts';
+import { conditionsText, isExplained, limitRows, runHeadline } from './run-answer.ts';
 import { runEvidence } from './run-evidence.ts';
+import { settingsInShort, settingsSection } from './settings.ts';
 
-export function describeRun(run: Run, subject = run.profile.name): Blocks {
+export function describeRun(run: Run, { summary }: ReportOptions = {}, subject = run.profile.name): Blocks {
   const [{ verdict, reasons = [], cause, findings }, recommendations] = [run, harmlessAdvice(run)];
   // These are among the reasons.
   const warnings = (run.warnings ?? []).filter(({ code }) => !['cut-short', 'no-metrics', VOLUME_FULL].includes(code));
-  const { checks, notes } = limitRows(reasons);
+  const { checks, notes } = limitRows(run);
   const [action, ...more] = reasons[0]?.verdict === verdict && isExplained(reasons, cause) ? cause.steps : [];
   // A terminal shows only the text of a card.
   const asides = findings
     .filter((one) => isAside(one) && one.text !== action)
     .map(({ settle, ...one }) => findingCard({ ...one, text: joined([one.text, settle !== one.text && settle], ' ') }));
+  const head = {
+    subject,
+    verdict,
+    text: runHeadline(run),
+    lead: conditionsText(run),
+    namesVerdict: true,
+    partial: run.partial,
+    second: action === undefined ? undefined : { text: `What to do: ${clauseOf(action)}` },
+    about: joined([machineText(run.environment), `${run.profile.name} on ${targetText(run)}`]),
+    startedAt: run.startedAt,
+    figures: figuresOf(run),
+    checks,
+    settings: flat(settingsInShort(recommendations, run)),
+    notes: [...notes, ...warnings.map(({ text }): Item => ({ mark: 'warning', text }))],
+  };
+  if (summary) {
+    const advice = asides.map(({ mark, title = '' }): Item => ({ mark, text: title }));
+    // After a miss, the screen is for its cause.
+    const hasSettings = verdict === 'pass' && checks.length <= MOST_ROWS;
+    const changes = hasSettings ? [] : settingChanges(run, recommendations);
+    return answer({
+      ...head,
+      checks: mostImportant(checks),
+      settings: hasSettings ? head.settings : [],
+      notes: [
+        ...head.notes.filter(({ mark }) => mark !== 'pass'),
+        ...[...changes.map(({ title }) => title), paceText(run)].flatMap((text) => (text ? { text } : [])),
+        ...advice,
+        ...head.notes.filter(({ mark }) => mark === 'pass'),
+      ],
+      next: verdict === 'pass' ? [] : ['For the evidence and the settings, add --details.'],
+    });
+  }
   return [
-    answer({
-      subject,
-      verdict,
-      text: runHeadline(run),
-      namesVerdict: true,
-      partial: run.partial,
-      second: action === undefined ? undefined : { text: `What to do: ${clauseOf(action)}` },
-      about: joined([machineText(run.environment), `${run.profile.name} on ${targetText(run)}`]),
-      startedAt: run.startedAt,
-      figures: figuresOf(run),
-      checks,
-      settings: settingsTable(recommendations),
-      notes: [...notes, ...warnings.map(({ text }): Item => ({ mark: 'warning', text }))],
-    }),
+    answer(head),
     paragraph(joined([paceText(run), coverageText(run)], ' ')),
     cause &&
       section(
@@ -69,14 +95,27 @@ export function describeRun(run: Run, subject = run.profile.name): Blocks {
         timeSpentChart(run, reasons),
       ),
     section(verdict === 'pass' ? 'Advice' : 'Other advice', cards(asides)),
-    settingsSection(recommendations),
+    settingsSection(recommendations, run),
     section('Evidence', remarks(findings, run.disk), note(leftOutText(run.profile.leavesOut)), runEvidence(run)),
     runAgain(run.command, run.environment, circumstances(run)),
     onPage(note('All figures come from run.json. etcdmark report makes this page from it again.')),
   ];
 }
 
+/** Of a summary. More would leave no room for the rest of one screen. */
+const MOST_ROWS = 7;
+
+function mostImportant(checks: readonly CheckRow[]): readonly CheckRow[] {
+  if (checks.length <= MOST_ROWS) return checks;
+  const all = worstMarksFirst(checks);
+  const rest = all.slice(MOST_ROWS - 1);
+  const { mark } = rest.find((one) => one.mark !== 'pass') ?? rest[0]!;
+  return [...all.slice(0, MOST_ROWS - 1), { mark, name: countOf(rest.length, 'more limit'), value: '', limit: '' }];
+}
+
+/** What no check shows. */
 function figuresOf(run: Run): Figure[] {
+  const isChecked = (metric: string): boolean => run.reasons?.some((one) => one.metric === metric) ?? false;
   const figures: Figure[] = [];
   const disk = run.disk;
   if (disk !== undefined && isMeasured(disk.walFsyncMs)) {
@@ -85,18 +124,18 @@ function figuresOf(run: Run): Figure[] {
   }
   if (run.total.scheduled > 0) {
     const { responseMs, scheduled, completed, ratePerS } = run.total;
-    figures.push({
-      label: 'Response p99',
-      value: orDash(responseMs, 'p99'),
-      note: `median ${orDash(responseMs, 'p50')}`,
-    });
+    if (!isChecked('total.responseMs.p99')) {
+      const note = `median ${orDash(responseMs, 'p50')}`;
+      figures.push({ label: 'Response p99', value: orDash(responseMs, 'p99'), note });
+    }
     const share = formatShare(completed / scheduled);
     const requested = run.profile.ratePerS;
-    figures.push({
-      label: 'Throughput',
-      value: formatRate(ratePerS),
-      note: requested === undefined ? `${share} completed` : `${share} of ${formatRate(requested)} requested`,
-    });
+    if (!isChecked('total.ratePerS'))
+      figures.push({
+        label: 'Throughput',
+        value: formatRate(ratePerS),
+        note: requested === undefined ? `${share} completed` : `${share} of ${formatRate(requested)} requested`,
+      });
   }
   if (run.knee !== undefined) figures.push(kneeFigure(run.knee));
   return figures;

@@ -12,16 +12,16 @@ import {
 } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, folded, inShort, list, note, onPage, section, table } from '../blocks.ts';
 import { SERIES } from '../charts/draw.ts';
-import type { ResultOf } from '../result.ts';
+import type { ReportOptions, ResultOf } from '../result.ts';
 import { describeHistory } from './history.ts';
 import { byPercentile, joined, labelsOf } from './parts.ts';
 import { runHeadline } from './run-answer.ts';
 import { describeRun } from './run.ts';
 
-export function describeRuns({ runs }: ResultOf<'runs'>): Blocks {
+export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions = {}): Blocks {
   const [first] = runs;
   if (first === undefined) throw new UsageError('a report needs at least one run');
-  if (runs.length === 1) return describeRun(first);
+  if (runs.length === 1) return describeRun(first, options);
   const history = historyOf(runs);
   const hasRepeats = history.series.length < runs.length;
   // More runs do not fit side by side.
@@ -51,7 +51,7 @@ export function describeRuns({ runs }: ResultOf<'runs'>): Blocks {
     const isFirst = runs.findIndex(({ disk }) => disk?.startedAt === run.disk?.startedAt) === i;
     return run.disk && isFirst ? [{ label: runName(run, i), latency: run.disk.walFsyncMs }] : [];
   });
-  const each = runs.map((run, i) => folded(runName(run, i), describeRun(run, runName(run, i)), `r${i + 1}-top`));
+  const each = runs.map((run, i) => folded(runName(run, i), describeRun(run, {}, runName(run, i)), `r${i + 1}-top`));
   return [
     answer({ subject: `${runs.length} runs compared`, verdict, text, partial: runs.some((run) => run.partial) }),
     section('Side by side', list(answers), sideBySide(runs)),

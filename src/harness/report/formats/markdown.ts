@@ -70,7 +70,7 @@ function answerText(block: Answer): string {
     checked.length > 0 ? tableText({ columns: ['Check', 'Result', ''], rows: checked, words: true }) : '',
     blockText({ type: 'list', items: notes }, 0),
     ...next.map(escaped),
-    block.settings?.rows.length ? tableText(block.settings) : '',
+    blocksText(block.settings, 0),
   ]);
 }
 

@@ -55,7 +55,7 @@ function unique(name: string, { uses }: Place): string {
 async function blockHtml(block: Block, place: Place): Promise<HtmlValue> {
   switch (block.type) {
     case 'answer':
-      return answerHtml(block, unique('answer', place) === 'answer');
+      return answerHtml(block, place);
     case 'section':
       return sectionHtml(block, place);
     case 'table':
@@ -120,11 +120,14 @@ function itemHtml({ title, text, aside, href }: Item): HtmlValue {
 /** Of an answer that would fill four lines in large type, only the first full sentence is the headline. */
 const LONG_ANSWER = /^(?=.{150})(.{40,}?\.) (\p{Lu}.*)$/su;
 
-function answerHtml(block: Answer, isFirst: boolean): Html {
-  const { subject, verdict, text, partial, second, startedAt, figures, checks, notes, next } = block;
+async function answerHtml(block: Answer, place: Place): Promise<Html> {
+  const isFirst = unique('answer', place) === 'answer';
+  const { subject, verdict, lead = '', partial, second, startedAt, figures, checks, notes, next, settings } = block;
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
+  const text = block.text.slice(lead.length);
   const [, headline = text, rest] = LONG_ANSWER.exec(text) ?? [];
   const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${MARKS[verdict].word}`;
+  const hasBars = checks.some(({ share }) => share !== undefined);
   const tiles =
     figures.length > 0 &&
     html`<ul class="tiles">
@@ -133,28 +136,42 @@ function answerHtml(block: Answer, isFirst: boolean): Html {
   return html`<header class="verdict ${verdict ?? 'plain'}">
     <p class="eyebrow">etcdmark · ${prose(subject)}</p>
     ${chip && html`<p class="chip">${chip}${partial && html` <small>cut short</small>`}</p>`}
+    ${lead && html`<p class="conditions">${prose(lead.trim())}</p>`}
     ${isFirst ? html`<h1>${prose(headline)}</h1>` : html`<h3 class="h1">${prose(headline)}</h3>`}${rest !== undefined && html`<p class="second">${prose(rest)}</p>`}
     ${second && html`<p class="second">${sign(second.mark)}${itemHtml(second)}</p>`}
-    ${about && html`<p class="target">${prose(about)}</p>`} ${tiles}
-    ${block.settings?.rows.length ? tableHtml(block.settings, 'Settings of etcd') : ''}
     ${
       checks.length > 0 &&
       html`<table class="checks">
         <tbody>
-          ${checks.map(checkHtml)}
+          ${checks.map((check) => checkHtml(check, hasBars))}
         </tbody>
       </table>`
     }
-    ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
+    ${tiles} ${notes.length > 0 && listHtml(notes)} ${next.map((step) => html`<p class="next">${prose(step)}</p>`)}
+    ${settings.length > 0 && html`<div class="settings">${await blocksHtml(settings, { ...place, within: 'Timeouts' })}</div>`}
+    ${about && html`<p class="target">${prose(about)}</p>`}
   </header>`;
 }
 
-function checkHtml({ mark, name, value, limit }: CheckRow): Html {
+function checkHtml({ mark, name, value, limit, share }: CheckRow, hasBars: boolean): Html {
   return html`<tr>
     <th scope="row">${sign(mark)}${prose(name)}</th>
     <td>${prose(value)}</td>
+    ${hasBars && html`<td class="bar ${mark}">${share !== undefined && barHtml(share)}</td>`}
     <td>${prose(limit)}</td>
   </tr>`;
+}
+
+/** Where the limit is marked on a bar of 100. The rest shows how far a figure is beyond it. */
+const LIMIT_AT = 70;
+
+function barHtml(share: number): Html {
+  const width = Math.min(100, Math.max(2, Math.round(LIMIT_AT * share)));
+  return html`<svg viewBox="0 0 100 12" preserveAspectRatio="none" aria-hidden="true">
+    <rect class="track" y="3" width="100" height="6" />
+    <rect y="3" width="${width}" height="6" />
+    <path d="M${LIMIT_AT},0V12" />
+  </svg>`;
 }
 
 function listHtml(items: readonly Item[]): Html {

@@ -21,6 +21,13 @@ export interface TextOptions {
   readonly width: number;
 }
 
+interface Layout extends TextOptions {
+  /** Narrower than a pipe, in which a row of a table stays one line for scripts. */
+  readonly isNarrow: boolean;
+}
+
+const PIPE_WIDTH = 100;
+
 /** Text is not narrower or wider than this, whatever the width of the terminal. */
 const WIDTHS = { least: 40, most: 110 };
 
@@ -29,9 +36,10 @@ const SUMMARY = { width: 80, lines: 28 };
 
 export function toText(
   blocks: readonly Block[],
-  { color = false, width = 100, summary = false }: Partial<TextOptions> & { readonly summary?: boolean } = {},
+  { color = false, width = PIPE_WIDTH, summary = false }: Partial<TextOptions> & { readonly summary?: boolean } = {},
 ): string {
-  const options = { color, width: Math.min(summary ? SUMMARY.width : WIDTHS.most, Math.max(WIDTHS.least, width)) };
+  const columns = Math.min(summary ? SUMMARY.width : WIDTHS.most, Math.max(WIDTHS.least, width));
+  const options = { color, width: columns, isNarrow: width < PIPE_WIDTH };
   const most = Math.max(0, ...blocks.map((block) => itemsOf(block).length));
   // Sections, such as those of a failed gate, follow the one screen and take no room from it.
   const lineCount = (all: readonly Block[]): number =>
@@ -99,7 +107,7 @@ function sign(mark: Mark | undefined, options: TextOptions): string {
 }
 
 /** An empty line sets blocks apart, but not sentences, lines or lists that follow their like. */
-function blocksText(blocks: readonly Block[], options: TextOptions): string {
+function blocksText(blocks: readonly Block[], options: Layout): string {
   const texts = blocks.map((block, i) => {
     const goesOn = block.type === blocks[i - 1]?.type && ['paragraph', 'line', 'list', 'cards'].includes(block.type);
     return (i === 0 || goesOn ? '' : '\n') + linesOf(block, options).join('\n');
@@ -107,7 +115,7 @@ function blocksText(blocks: readonly Block[], options: TextOptions): string {
   return texts.join('\n');
 }
 
-function linesOf(block: Block, options: TextOptions): string[] {
+function linesOf(block: Block, options: Layout): string[] {
   switch (block.type) {
     case 'answer':
       return answerLines(block, options);
@@ -143,7 +151,7 @@ function itemText({ title, text, aside }: Item): string {
   return [title, text, aside && `(${aside})`].filter(Boolean).join(' ');
 }
 
-function answerLines(block: Answer, options: TextOptions): string[] {
+function answerLines(block: Answer, options: Layout): string[] {
   const { verdict, text, namesVerdict, partial, second, about, figures, checks, notes, next } = block;
   const word = verdict && namesVerdict ? `${MARKS[verdict].word.toUpperCase()}  ` : '';
   const head = verdict ? `${MARKS[verdict].sign} ${word}` : '';
@@ -156,7 +164,7 @@ function answerLines(block: Answer, options: TextOptions): string[] {
     figures.map((figure) => figureLine(figure, options)),
     linesOf({ type: 'list', items: notes }, options),
     next.map((step) => wrap(step, options.width)),
-    block.settings?.rows.length ? tableLines(block.settings, options) : [],
+    block.settings.flatMap((one) => linesOf(one, options)),
   ];
   return [...lines, ...parts.flatMap((part) => (part.length === 0 ? [] : ['', ...part]))];
 }
@@ -193,14 +201,21 @@ function cellText(cell: Cell = ''): string {
   return printable('text' in cell ? `${cell.mark ? `${MARKS[cell.mark].sign} ` : ''}${itemText(cell)}` : cell.verdict);
 }
 
-/** A table of words that is too wide becomes one paragraph for each row. */
-function tableLines({ title, columns, rows, words, wrapsLast }: DataTable, options: TextOptions): string[] {
+/** A table of words that is too wide becomes one paragraph for each row. On a narrow terminal, one of figures goes on below itself. */
+function tableLines({ title, columns, rows, words }: DataTable, options: Layout): string[] {
   const widths = columns.map((_, i) => Math.max(...[columns, ...rows].map((row) => stringWidth(cellText(row[i])))));
-  const lastColumn = 2 + sum(widths.slice(0, -1), (width) => width + 2);
-  const isWrapped = wrapsLast === true && lastColumn + LEAST_LIMIT_COLUMNS <= options.width;
+  const fitting =
+    widths.findLastIndex((_, i) => sum(widths.slice(0, i + 1), (width) => width + 2) <= options.width) + 1;
+  if (options.isNarrow && !words && fitting > 1 && fitting < columns.length) {
+    const part = (has: (i: number) => boolean): DataTable => ({
+      columns: columns.filter((_, i) => has(i)),
+      rows: rows.map((row) => row.filter((_, i) => has(i))),
+    });
+    const [left, right] = [part((i) => i < fitting), part((i) => i === 0 || i >= fitting)];
+    return [...tableLines({ ...left, ...(title && { title }) }, options), '', ...tableLines(right, options)];
+  }
   const aligned = (row: readonly Cell[]): string => {
     const cells = widths.map((width, i) => {
-      if (isWrapped && i === widths.length - 1) return hanging(cellText(row[i]), lastColumn, options);
       const cell = cellText(row[i]);
       const text = i === 0 || words ? padded(cell, width) : padding(cell, width) + cell;
       const { mark } = itemOf(row[i] ?? '');
@@ -212,7 +227,7 @@ function tableLines({ title, columns, rows, words, wrapsLast }: DataTable, optio
     const values = columns.slice(1).map((name, i) => `${name} ${cellText(cells[i])}`);
     return `  ${wrap(`${cellText(head)}: ${values.join(', ')}`, options.width - 2, '    ')}`;
   };
-  const isTooWide = words && !isWrapped && sum(widths, (width) => width + 2) > options.width;
+  const isTooWide = words && fitting < columns.length;
   const lines = isTooWide ? rows.map(inWords) : [paint('dim', aligned(columns), options), ...rows.map(aligned)];
   return title === undefined ? lines : [`  ${paint('bold', printable(title), options)}`, ...lines];
 }

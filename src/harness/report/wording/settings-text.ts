@@ -13,22 +13,41 @@ export const SETTING_FORMATS = [
   'rke2',
   'talos',
   'kubespray',
+  'openshift',
 ] as const;
 export type SettingFormat = (typeof SETTING_FORMATS)[number];
 
-const [HEARTBEAT, ELECTION] = ['heartbeat-interval', 'election-timeout'];
+const [HEARTBEAT, ELECTION, QUOTA] = ['heartbeat-interval', 'election-timeout', 'quota-backend-bytes'];
 
-/** Defaults above etcd's. Source: k3s pkg/etcd/etcd.go, which RKE2 uses too; kubespray roles/etcd_defaults/defaults/main.yml. */
+/**
+ * Defaults above etcd's. Source: k3s pkg/etcd/etcd.go, which RKE2 uses too; kubespray roles/etcd_defaults/defaults/main.yml; openshift/api
+ * operator/v1/types_etcd.go.
+ */
 const OWN_DEFAULTS: Readonly<Partial<Record<SettingFormat, typeof RAISED_ONLY>>> = {
   k3s: { [HEARTBEAT]: 500, [ELECTION]: 5000 },
   rke2: { [HEARTBEAT]: 500, [ELECTION]: 5000 },
   kubespray: { [HEARTBEAT]: 250, [ELECTION]: 5000 },
+  openshift: { [QUOTA]: 8 * 2 ** 30 },
 };
 
-type Advised = Pick<Recommendation, 'setting' | 'answer' | 'recommended'> & Partial<Pick<Recommendation, 'current'>>;
+export type Advised = Pick<Recommendation, 'setting' | 'answer' | 'recommended'> &
+  Partial<Pick<Recommendation, 'current'>>;
 
 export function isTimeout({ setting }: Advised): boolean {
   return setting === HEARTBEAT || setting === ELECTION;
+}
+
+function defaultsOf(format: SettingFormat): typeof RAISED_ONLY {
+  return { ...RAISED_ONLY, ...OWN_DEFAULTS[format] };
+}
+
+/** The advice for a cluster that has the defaults of its distribution. */
+export function aboveDefaults(recommendations: readonly Advised[], format: SettingFormat): Advised[] {
+  return recommendations.map(({ setting, recommended }) => ({
+    setting,
+    recommended,
+    answer: Number(recommended) > defaultsOf(format)[setting]! ? 'change' : 'keep',
+  }));
 }
 
 /**
@@ -36,7 +55,7 @@ export function isTimeout({ setting }: Advised): boolean {
  * value is unknown is only a comment. The timeouts come both or not at all, because etcd does not start unless they fit each other.
  */
 export function pasteText(recommendations: readonly Advised[], format: SettingFormat): string {
-  const defaults = { ...RAISED_ONLY, ...OWN_DEFAULTS[format] };
+  const defaults = defaultsOf(format);
   const minimums = minimumsOf(recommendations, defaults);
   const values: Record<string, number> = {};
   let comments = '';
@@ -107,7 +126,29 @@ ${lines((name, value) => `      ${name}: ${quoted(value)}`)}`;
 # To apply it now, also append each as NAME=VALUE to /etc/etcd.env.
 ${restart('etcd')}${CHECK}etcd_extra_vars:
 ${lines((name, value) => `  ${variable(name)}: ${quoted(value)}`)}`;
+    case 'openshift':
+      return openShiftText(values);
   }
+}
+
+/** Source: OpenShift documentation, "Performance considerations for etcd". No profile has longer timeouts. */
+const OPENSHIFT_SLOWER = { heartbeatMs: 500, electionMs: 2500 };
+
+/** Its operator takes no flags, but a profile for both timeouts. The profile `Standard` is never set, because that could lower them. */
+function openShiftText(values: Readonly<Record<string, number>>): string {
+  const { heartbeatMs, electionMs } = OPENSHIFT_SLOWER;
+  const isRaised = (name: string): boolean => (values[name] ?? 0) > defaultsOf('openshift')[name]!;
+  const lines = [
+    (isRaised(HEARTBEAT) || isRaised(ELECTION)) &&
+      `# OpenShift takes a profile instead of timeouts. Slower has a heartbeat of ${heartbeatMs} ms and an election timeout of ${electionMs} ms.
+# The operator restarts the members, one at a time.
+oc patch etcd/cluster --type=merge -p '{"spec": {"controlPlaneHardwareSpeed": "Slower"}}'`,
+    (values[ELECTION] ?? 0) > electionMs &&
+      `# That is not enough: the election timeout must be ${values[ELECTION]} ms, and no profile has that. Use a faster disk or network.`,
+    isRaised(QUOTA) &&
+      `# The quota must be ${values[QUOTA]! / 2 ** 30} GiB, and OpenShift sets 8. See whether your release supports spec.backendQuotaGiB of etcd/cluster.`,
+  ].filter((line) => line !== false);
+  return `${lines.join('\n') || '# Change nothing: the defaults of OpenShift are enough.'}\n`;
 }
 
 const MINIMUMS = '# These are minimums: keep a higher quota, and keep both timeouts if they are longer.\n';

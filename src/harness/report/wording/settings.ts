@@ -6,7 +6,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { timeouts, timeoutsForPeers } from '../../judge/timeouts.ts';
 import type { Distance, ProbedPeer, TimeoutAdvice, TimeoutGround, TimeoutNeed } from '../../judge/timeouts.ts';
 import { countOf, formatBytes, formatCount, formatMs, formatNumber } from '../../results/run/index.ts';
-import { formatSeconds, formatShare, type Evidence, type Probe, type Recommendation } from '../../results/run/index.ts';
+import { formatSeconds, type Evidence, type Probe, type Recommendation } from '../../results/run/index.ts';
 import { worded, type Wording } from './wording.ts';
 
 const { apiserverCompaction, quotaMax, retentionDefault, snapshotCount, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
@@ -56,9 +56,15 @@ const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' 
     ...timeout(advice, failoverText),
     cost: `After a leader fails, writes fail for ${failoverText(Number(advice.recommended))}, until a new leader is elected`,
   }),
-  'quota-backend-bytes': () => ({
+  'quota-backend-bytes': ({ cases }) => ({
     unit: 'bytes',
     source: quotaMax.source,
+    ...definedOf({
+      cases: cases?.map(({ nodes, quotaBytes }) => ({
+        when: `up to ${countOf(nodes, 'node')}`,
+        recommended: quotaBytes,
+      })),
+    }),
     cost: 'A larger database uses more memory, and restarts, snapshots and defragmentation take longer',
   }),
   'auto-compaction-retention': ({ isByRevision }) => ({
@@ -87,14 +93,14 @@ const DISTANCES: Readonly<Record<Distance, (rtt: string) => string>> = {
 };
 
 /** Followers wait for a random time between one and two election timeouts before they elect a new leader. */
-function failoverText(electionMs: number): string {
+export function failoverText(electionMs: number): string {
   return `${formatMs(electionMs)} to ${formatMs(2 * electionMs)}`;
 }
 
 function settleText(unknown: Ground): string {
   switch (unknown.id) {
-    case 'no-size':
-      return 'Run a load (etcdmark run PROFILE), or name the cluster that holds the data (--endpoints)';
+    case 'no-cluster':
+      return 'Describe your cluster with --nodes or --database-size. If this load is its usual one, ask etcdmark plan --run';
     case 'no-count':
       return 'Check the members’ command line. The default is 10,000 in etcd 3.6 and 100,000 before';
     case 'local-peers':
@@ -112,13 +118,10 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed, string> = {
   'round-trips': ({ measured }) => `${electionPerRtt.value} round trips of ${formatMs(measured)}`,
   heartbeats: ({ measured }) => `${electionPerHeartbeat.value} heartbeats of ${formatMs(measured)}`,
   stall: ({ measured }) => `to outlast a sync of ${formatMs(measured)}; fix the disk first`,
-  has: (need) => `the database has ${sizeText(need)}`,
-  grows: (need) => `this load would grow the database to ${sizeText(need)}`,
+  planned: ({ measured }) => `the plan for your cluster needs ${formatBytes(measured)}`,
+  has: ({ measured, isNearQuota }) =>
+    `the database has ${formatBytes(measured)}${isNearQuota ? ', too near the quota' : ''}`,
 };
-
-function sizeText({ measured, months, isNearQuota }: QuotaNeed): string {
-  return `${formatBytes(measured)}${months === undefined ? '' : ` in ${months} months`}${isNearQuota ? ', too near the quota' : ''}`;
-}
 
 /** The grounds whose figure is stored beside the text. */
 const FIGURES: Readonly<Partial<Record<Ground['id'], Pick<Evidence, 'metric' | 'unit'>>>> = {
@@ -128,16 +131,15 @@ const FIGURES: Readonly<Partial<Record<Ground['id'], Pick<Evidence, 'metric' | '
   'members-longest': { metric: 'server.walFsyncMs.max', unit: 'ms' },
   rtt: { metric: 'facts.peerRtt.meanMs', unit: 'ms' },
   'probed-rtt': { metric: 'peers.requestMs.mean', unit: 'ms' },
-  'expected-size': { unit: 'bytes' },
+  'planned-quota': { metric: 'facts.plannedQuotaBytes', unit: 'bytes' },
+  'lasting-load': { unit: 'bytes' },
   'present-size': { metric: 'server.dbSizeBytes', unit: 'bytes' },
-  growth: { metric: 'server.dbSizeBytes', unit: 'bytes/s' },
-  history: { unit: 'bytes' },
   'write-rate': { metric: 'total.ratePerS', unit: '/s' },
 };
 
 export function wordedEvidence(ground: Ground): Evidence {
   const { metric, unit } = FIGURES[ground.id] ?? {};
-  const value = ground.id === 'growth' ? ground.measured / ground.spanS : ground.measured;
+  const { measured: value } = ground;
   return { text: worded(GROUNDS, ground, undefined), ...(unit !== undefined && definedOf({ metric, value, unit })) };
 }
 
@@ -169,19 +171,14 @@ const GROUNDS: Wording<Ground, string> = {
   'no-rtt': () => 'The peer round trip was not measured',
   heartbeat: ({ measured }) => `Heartbeat interval of ${formatMs(measured)}`,
 
-  'no-size': () => 'The size and the growth of the database were not measured',
+  'no-cluster': () =>
+    'The size of your cluster is unknown. The estimates are those of etcdmark plan: usual objects without those of operators, and two years of growth',
   'over-maximum': ({ measured }) =>
-    `A database of ${formatBytes(measured)} needs a quota above the ${formatBytes(quotaMax.value)} that etcd recommends as the maximum: make it smaller if you can`,
-  'expected-size': ({ measured, willGrow }) =>
-    `If this load goes on, its objects and their history make a database of about ${formatBytes(measured)}${willGrow ? ', before the cluster grows' : ''}`,
-  horizon: ({ dbBytes, months, growthPerMonth }) =>
-    `The quota leaves room for ${formatBytes(dbBytes)}, after ${months} months of ${formatShare(growthPerMonth)} growth (assumed; see etcdmark plan --run)`,
+    `The database needs a quota of ${formatBytes(measured)}, above the ${formatBytes(quotaMax.value)} that etcd recommends as the maximum: make it smaller if you can`,
+  'planned-quota': ({ measured }) => `The plan for your cluster needs a quota of ${formatBytes(measured)}`,
   'present-size': ({ measured }) => `The database has ${formatBytes(measured)} now`,
-  growth: ({ measured, spanS }) =>
-    `The database grew by ${formatBytes(measured)} in ${formatSeconds(spanS)} under this load`,
-  history: ({ measured, spanS }) =>
-    `kube-apiserver compacts every ${formatSeconds(apiserverCompaction.value)}, so the database holds up to ${formatSeconds(spanS)} of history: about ${formatBytes(measured)} (estimate)`,
-  bundled: () => 'Measured on the bundled cluster, which is not etcd',
+  'lasting-load': ({ measured }) =>
+    `If the load of this test never ended, it would make a database of about ${formatBytes(measured)}`,
 
   'apiserver-compacts': () => `kube-apiserver compacts the history every ${formatSeconds(apiserverCompaction.value)}`,
   'without-kubernetes': () =>

@@ -33,7 +33,7 @@ const NeedSchema = storedObject({ value: z.number(), because: z.string() });
 export type Need = z.infer<typeof NeedSchema>;
 
 /**
- * Advice on one etcd setting. `current` is null if it could not be read. `recommended` is null only if `answer` is 'cannot tell';
+ * Advice on one etcd setting. `current` is that of the measured members, and null if it could not be read. `recommended` is null only if `answer` is 'cannot tell';
  * `settle` then says how to find out.
  */
 export const RecommendationSchema = storedObject({

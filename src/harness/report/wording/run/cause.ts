@@ -1,12 +1,12 @@
 /** Why a run missed a limit, in words: those of a diagnosis, unless a run has better ones. */
 import { definedOf } from '../../../../common/base/defined.ts';
-import { capacity } from '../../../judge/capacity.ts';
+import { quotaForLoad } from '../../../judge/capacity.ts';
 import { CHECKS } from '../../../judge/disk/checks.ts';
 import type { MissedLimit } from '../../../judge/diagnosis/case.ts';
 import type { CauseRuling } from '../../../judge/diagnosis/cause.ts';
 import type { RunCauses } from '../../../judge/run/cause.ts';
 import { sharingMembers } from '../../../judge/run/disks.ts';
-import type { RunCause } from '../../../results/run/index.ts';
+import { clauseOf, formatMs, type RunCause } from '../../../results/run/index.ts';
 import { causeWords } from '../diagnosis/answer.ts';
 import { CLOSER } from '../diagnosis/load.ts';
 import { namesText, present } from '../diagnosis/phrases.ts';
@@ -31,11 +31,11 @@ export function wordedCause({ causes, context }: RunCauses): RunCause {
   return { ...first, evidence: [...first.evidence, ...also], steps };
 }
 
-function forRun(found: CauseRuling, { run }: MissedLimit): Partial<Words> {
+function forRun(found: CauseRuling, { run, isSlow, slowMs, ms }: MissedLimit): Partial<Words> {
   const { target, facts = {} } = run;
   const alone = remedyText('shared', { hasLinks: target.links !== undefined })!;
   if (found.cause === 'quota' && target.kind !== 'endpoints') {
-    const flag = `--quota-backend-bytes=${capacity({ run, facts })[0]!.recommended}`;
+    const flag = `--quota-backend-bytes=${quotaForLoad({ run, facts })}`;
     return { steps: [`Start the members with a larger quota: --etcd-flag=${flag}`] };
   }
   if (found.id === 'slow-network') return { steps: [CLOSER] };
@@ -54,13 +54,22 @@ function forRun(found: CauseRuling, { run }: MissedLimit): Partial<Words> {
       ? `Move the data of ${names} to a faster disk that nothing else uses`
       : remedyText(CHECKS[check!.id].remedy!),
   ];
+  const remedy = present(remedies)[0];
+  // Several members on one disk say little about it, so a better disk is only the second step.
+  const isTriedAlone = sharing !== undefined && check!.id !== 'stall' && run.disk?.verdict !== 'fail';
+  const which = slow.length > 1 && !sharing ? `${what} on ${names}` : `of ${names} ${what}`;
+  const cpuMs = isSlow ? Math.min(ms.cpu ?? 0, slowMs) : 0;
   return {
-    because: `the disk ${slow.length > 1 && !sharing ? `${what} on ${names}` : `of ${names} ${what}`}`,
-    evidence: present([`${checkText(check!)}.`, sharing !== undefined && `${sharedDiskText(sharing)}.`]),
-    steps: present([
-      sharing !== undefined && check!.id !== 'stall' && run.disk?.verdict !== 'fail' && alone,
-      present(remedies)[0],
+    because: `the disk ${isTriedAlone ? `${what} for the ${sharing} members that share it` : which}`,
+    evidence: present([
+      `${checkText(check!)}.`,
+      sharing !== undefined && `${sharedDiskText(sharing)}.`,
+      cpuMs > (ms.wal ?? Infinity) &&
+        `A slow request also waited up to ${formatMs(cpuMs)} for a CPU, so a faster disk alone may not be enough.`,
     ]),
+    steps: present(
+      isTriedAlone ? [alone, remedy && `If one member misses the limit too, ${clauseOf(remedy)}`] : [remedy],
+    ),
   };
 }
 

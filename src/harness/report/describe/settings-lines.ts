@@ -1,0 +1,51 @@
+/** The lines that set heartbeat, election timeout and quota, for each way to install etcd. */
+import { type Blocks, detail, folded, onPage, paragraph, paste, section } from '../blocks.ts';
+import { aboveDefaults, type Advised, pasteText, type SettingFormat } from '../wording/settings-text.ts';
+
+export interface PastedCase {
+  /** The network that it is for, if the round trip is unknown. */
+  readonly when?: string;
+  readonly settings: readonly Advised[];
+}
+
+const DISTRIBUTIONS: Readonly<Record<Exclude<SettingFormat, 'flags'>, string>> = {
+  'kubeadm-v1beta4': 'kubeadm 1.31 and later',
+  'kubeadm-v1beta3': 'kubeadm before 1.31',
+  k3s: 'k3s',
+  rke2: 'RKE2',
+  talos: 'Talos',
+  openshift: 'OpenShift',
+  kubespray: 'Kubespray',
+  systemd: 'A systemd unit',
+  'etcd-conf': 'etcd’s configuration file',
+};
+
+const KEEP_HIGHER =
+  'These are minimums. Look at your settings first: keep a higher quota, and keep both timeouts if they are longer.';
+
+/** `isNew`: the user's settings are unknown, so the lines are for a cluster that has the defaults of its distribution. */
+export function linesToPaste(cases: readonly PastedCase[], isNew: boolean): Blocks {
+  const settingsFor = ({ settings }: PastedCase, format: SettingFormat): readonly Advised[] =>
+    isNew ? aboveDefaults(settings, format) : settings;
+  const hasLines = (one: PastedCase): boolean => /^--/m.test(pasteText(settingsFor(one, 'flags'), 'flags'));
+  if (!cases.some(hasLines)) return undefined;
+  const linesIn = (format: SettingFormat): Blocks =>
+    cases.map((one) => [
+      paragraph(one.when && `For members in ${one.when}:`),
+      paste(pasteText(settingsFor(one, format), format).trimEnd()),
+    ]);
+  return detail(
+    section(
+      'Lines to paste',
+      paragraph(KEEP_HIGHER),
+      folded('Flags of etcd', linesIn('flags')),
+      forDistributions(linesIn),
+    ),
+  );
+}
+
+/** Only on a page, where they are folded. */
+export function forDistributions(linesIn: (format: SettingFormat) => Blocks): Blocks {
+  const formats = Object.entries(DISTRIBUTIONS) as [SettingFormat, string][];
+  return onPage(formats.map(([format, name]) => folded(name, linesIn(format))));
+}
