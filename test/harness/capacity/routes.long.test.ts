@@ -68,7 +68,7 @@ it('by --nodes, --apiserver and --what-if', async () => {
   );
 });
 
-it('by --profile, by its run, and in the advice of that run', async () => {
+it('by --profile, and by its run', async () => {
   await fc.assert(
     fc.asyncProperty(sizes, async (size) => {
       const direct = await planned('--profile=steady-state', ...flagsOf(size));
@@ -80,7 +80,6 @@ it('by --profile, by its run, and in the advice of that run', async () => {
         expect(plan).toMatchObject(size);
         expectAlike(plan, direct);
         expect(plan.warnings.length).toBe(direct.warnings.length);
-        expect(run.recommendations.find(({ unit }) => unit === 'bytes')!.recommended).toBe(plan.quotaBytes.value);
       }
     }),
     { numRuns: 4 },

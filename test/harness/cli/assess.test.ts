@@ -65,7 +65,7 @@ it('starts as many members as the CPUs allow, warms them up, and exits with the 
 });
 
 it.each([
-  ['nothing more', []],
+  ['a size', ['--nodes=10']],
   ['a database', ['--database-size=20MB']],
   ['a backup', ['--snapshot=backup.db']],
 ])('given %s, asks for the room of the quota that it advises, and is as strict as it was told', async (_, flags) => {

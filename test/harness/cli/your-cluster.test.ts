@@ -1,11 +1,14 @@
 /** The cluster is described once, and every job answers for it. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { plannedNeeds } from '../../../src/harness/capacity/index.ts';
+import { type Plan, plannedNeeds } from '../../../src/harness/capacity/index.ts';
 import { COMMANDS } from '../../../src/harness/cli/program.ts';
-import type { Probe } from '../../../src/harness/results/run/index.ts';
+import { QUOTA_BY_SIZE } from '../../../src/harness/judge/quota.ts';
+import type { ResultOf } from '../../../src/harness/report/index.ts';
+import type { Probe, Run } from '../../../src/harness/results/run/index.ts';
+import { plannedQuotaBytes } from '../../../src/harness/tasks/probed-load.ts';
 import { YOUR_CLUSTER } from '../../../src/harness/tasks/your-cluster.ts';
 import { runCli } from '../../support/cli.ts';
 import { planned } from '../capacity/planned.ts';
@@ -94,6 +97,55 @@ describe('a probe', () => {
 
   it('at a rate of its own does not claim to hold for the nodes or the database', async () => {
     expect(Object.keys((await probe(DESCRIBED, '--rate=20')).cluster!)).toEqual(['peerRttMs', 'leastWriteMs']);
+  });
+});
+
+describe('quota and size', () => {
+  const output = ['--output', join(folder, 'runs'), '--members=1', '--duration=1s', '--live-etcd-at-risk'];
+  const sizeOf = ({ checks }: Probe): number | undefined => checks!.find(({ id }) => id === 'size')!.needed;
+  const quotaOf = ({ recommendations }: Run): unknown =>
+    recommendations.find(({ unit }) => unit === 'bytes')!.recommended;
+
+  async function expectAsPlanned(plan: Plan, flags: string[], env: Record<string, string> = {}): Promise<void> {
+    const probe = await json<Probe>(['probe', folder, '--duration=1s', '--live-etcd-at-risk', ...flags], env);
+    const { disk, runs } = await json<ResultOf<'assessment'>>(
+      ['assess', folder, '--probe-duration=1s', ...output, ...flags],
+      env,
+    );
+    const { sizeBytes } = plan.order.minimum;
+    expect([sizeOf(probe), sizeOf(disk!)]).toEqual([sizeBytes, sizeBytes]);
+    expect(new Set(runs.map(quotaOf))).toEqual(new Set([plan.quotaBytes.value]));
+  }
+
+  it('of probe --plan and assess --plan are those of the plan, whatever the test loads would fill', async () => {
+    const plan = await planned('--nodes=20', '--disk=gp3');
+    const path = join(folder, 'plan.json');
+    writeFileSync(path, JSON.stringify(plan));
+    await expectAsPlanned(plan, ['--plan', path]);
+  });
+
+  it('of a cluster in the settings are the same in plan, probe, assess and run', async () => {
+    const env = { ETCDMARK_NODES: '20', ETCDMARK_PROFILE: 'event-flood' };
+    const plan = await json<Plan>(['plan', '--disk=gp3'], env);
+    expect(plan.quotaBytes.value).toBeGreaterThan(2 * 2 ** 30);
+    await expectAsPlanned(plan, [], env);
+    expect(quotaOf(await json<Run>(['run', ...output], env))).toBe(plan.quotaBytes.value);
+  });
+
+  it('do not follow from the load that run is told to test', async () => {
+    const run = await json<Run>(['run', 'event-flood', '--nodes=20', ...output]);
+    expect(quotaOf(run)).toBe((await planned('--nodes=20', '--disk=gp3')).quotaBytes.value);
+  });
+
+  it.each([
+    ...QUOTA_BY_SIZE.map(({ nodes, quotaBytes }) => [`--nodes=${nodes}`, { nodes }, quotaBytes] as const),
+    ['--nodes=100 --pods=30000', { nodes: 100, pods: 30_000 }, undefined] as const,
+    ['--nodes=300 --database-size=3GB', { nodes: 300, databaseBytes: 3e9 }, undefined] as const,
+  ])('for %s are those of the plan', async (flags, cluster, listedBytes) => {
+    const { value } = (await planned(...flags.split(' '), '--disk=gp3')).quotaBytes;
+    const none = { nodes: undefined, pods: undefined, databaseBytes: undefined, peerRttMs: undefined };
+    expect(plannedQuotaBytes({ ...none, profile: [], set: [], ...cluster }, [])).toBe(value);
+    expect(listedBytes ?? value).toBe(value);
   });
 });
 

@@ -1,6 +1,6 @@
 /** Quota, snapshot count and the highest rate, on both sides of each limit. */
 import { expect, it } from 'vitest';
-import { capacity } from '../../../src/harness/judge/capacity.ts';
+import { capacity, quotaForLoad } from '../../../src/harness/judge/capacity.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota, quotaFor } from '../../../src/harness/judge/index.ts';
 import { whyMissed } from '../../../src/harness/judge/trial.ts';
 import { bundled, GIB, remote, setting } from './advised.ts';
@@ -31,19 +31,28 @@ it.each([
   [6.39, false],
   [6.4, true],
 ])('warns of the maximum quota at %d GiB: %s', (size, isWarned) => {
-  const [quota] = capacity({ run: remote, facts: { expectedDbBytes: size * GIB } });
+  const [quota] = capacity({ run: server({ dbSizeBytes: size * GIB })(remote), facts: {} });
   expect(quota!.because.some(({ id }) => id === 'over-maximum')).toBe(isWarned);
 });
 
 it.each([
-  [1, 1.002, 'keep', 'keep'],
-  [1, 1.004, 'change', 'change'],
-  [1.7, 1.7, 'cannot tell', 'change'],
-  [null, 1, 'cannot tell', 'keep'],
-  [1, null, 'cannot tell', 'cannot tell'],
-])('projects %s to %s GiB in 3 s over ten minutes: %s, and for a running cluster %s', (start, end, ...answers) => {
-  const grown = server({ dbSizeStartBytes: start && start * GIB, dbSizeBytes: end && end * GIB });
-  expect([bundled, remote].map((run) => setting(grown(run), 'quota-backend-bytes').answer)).toEqual(answers);
+  [1, undefined, 'cannot tell', 'keep'],
+  [1.7, undefined, 'cannot tell', 'change'],
+  [null, undefined, 'cannot tell', 'cannot tell'],
+  [1, 2, 'keep', 'keep'],
+  [1, 4, 'change', 'change'],
+  [1.7, 2, 'keep', 'change'],
+])('a file of %s GiB and a plan for %s: %s for started members, %s for running ones', (file, planned, ...answers) => {
+  const grown = server({ dbSizeStartBytes: 0, dbSizeBytes: file && file * GIB });
+  const facts = { expectedDbBytes: 7 * GIB, plannedQuotaBytes: planned && planned * GIB };
+  expect([bundled, remote].map((run) => setting(grown(run), 'quota-backend-bytes', facts).answer)).toEqual(answers);
+});
+
+it.each([
+  [undefined, 4],
+  [5, 8],
+])('members that a load of %s GiB has filled need more than their 2 GiB: %d', (expected, quota) => {
+  expect(quotaForLoad({ run: bundled, facts: { expectedDbBytes: expected && expected * GIB } })).toBe(quota * GIB);
 });
 
 it.each([

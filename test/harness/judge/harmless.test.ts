@@ -67,8 +67,8 @@ function expectHarmless(flags: string, { target: { settings = {} }, server }: Ru
 describe('advice does no harm', () => {
   it('in run and assess', () => {
     fc.assert(
-      fc.property(runs, fc.option(rttMs), fc.option(bytes), (run, ms, expectedDbBytes) => {
-        const facts = { ...(ms !== null && rtt(ms)), ...(expectedDbBytes !== null && { expectedDbBytes }) };
+      fc.property(runs, fc.option(rttMs), fc.option(bytes), (run, ms, plannedQuotaBytes) => {
+        const facts = { ...(ms !== null && rtt(ms)), ...(plannedQuotaBytes !== null && { plannedQuotaBytes }) };
         const each = [run, { ...run, disk: slowDisk }].map((one) => advise(one, facts).recommendations);
         for (const advice of [...each, adviceForAll(each)]) {
           const [heartbeat, election, quota] = advice;

@@ -1,8 +1,12 @@
 /** Merges pasted settings with the defaults of their distribution, as that does it. */
 import { parse } from 'yaml';
-import type { SettingFormat } from '../../../src/harness/report/wording/settings-text.ts';
+import { SETTING_FORMATS, type SettingFormat } from '../../../src/harness/report/wording/settings-text.ts';
 
 type Values = Record<string, string | number>;
+
+/** OpenShift takes a profile, and no values. */
+export const MERGED_FORMATS = SETTING_FORMATS.filter((format) => format !== 'openshift');
+export type MergedFormat = (typeof MERGED_FORMATS)[number];
 
 export function defaultsOf(format: SettingFormat): Values {
   const own: Partial<Record<SettingFormat, number>> = { k3s: 500, rke2: 500, kubespray: 250 };
@@ -13,7 +17,7 @@ export function defaultsOf(format: SettingFormat): Values {
   };
 }
 
-export function merged(text: string, format: SettingFormat): Values {
+export function merged(text: string, format: MergedFormat): Values {
   if (!/^[^#\n]/m.test(text)) return defaultsOf(format);
   const at = (...path: string[]): unknown =>
     path.reduce((node, key) => (node as Record<string, unknown>)[key], parse(text) as unknown);

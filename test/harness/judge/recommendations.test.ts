@@ -144,42 +144,27 @@ describe('heartbeat and election', () => {
 });
 
 describe('quota-backend-bytes', () => {
-  const grown = (bytesPerS: number, quotaBackendBytes: number | undefined): Run => ({
-    ...withSettings(remote, quotaBackendBytes === undefined ? {} : { quotaBackendBytes }),
-    durationS: 60,
-    server: { ...remote.server, dbSizeStartBytes: 0, dbSizeBytes: bytesPerS * 60 },
-  });
-
   it.each([
-    [1_000_000, 2 * GIB, 'keep', 2 * GIB],
-    [4_000_000, 2 * GIB, 'change', 4 * GIB],
-    [10_000_000, 2 * GIB, 'change', 8 * GIB],
-    [50_000_000, 8 * GIB, 'change', 36 * GIB],
-    [1_000_000, 16 * GIB, 'keep', 16 * GIB],
-    [1_000_000, 8 * GIB, 'keep', 8 * GIB],
-    [1_000_000, undefined, 'set', 2 * GIB],
-  ])('growing by %d bytes a second under a quota of %s: %s', (rate, quota, answer, recommended) => {
-    expect(setting(grown(rate, quota), 'quota-backend-bytes')).toMatchObject({ answer, recommended });
-  });
-
-  it('says if more than etcd’s recommended maximum is needed', () => {
-    expect(grounds(grown(50_000_000, 8 * GIB), 'quota-backend-bytes')).toContain('over-maximum');
-  });
-
-  it('says that the growth was measured on the bundled cluster', () => {
-    expect(grounds(bundled, 'quota-backend-bytes')).toContain('bundled');
-    expect(grounds(bundled, 'quota-backend-bytes', { expectedDbBytes: GIB })).not.toContain('bundled');
-  });
-
-  it('uses the expected size', () => {
-    expect(setting(bundled, 'quota-backend-bytes', { expectedDbBytes: 3 * GIB })).toMatchObject({
-      recommended: 4 * GIB,
+    [2, 2, 'keep', 2],
+    [4, 2, 'change', 4],
+    [36, 8, 'change', 36],
+    [2, 16, 'keep', 16],
+    [2, undefined, 'set', 2],
+  ])('of a plan for %d GiB under a quota of %s: %s', (planned, quota, answer, recommended) => {
+    const run = withSettings(remote, quota === undefined ? {} : { quotaBackendBytes: quota * GIB });
+    expect(setting(run, 'quota-backend-bytes', { plannedQuotaBytes: planned * GIB })).toMatchObject({
+      answer,
+      recommended: recommended * GIB,
     });
   });
 
-  it('cannot tell if the size was not measured', () => {
-    const run = { ...bundled, server: { ...bundled.server, dbSizeBytes: null } };
-    expect(setting(run, 'quota-backend-bytes').answer).toBe('cannot tell');
+  it('says if more than etcd’s recommended maximum is needed', () => {
+    expect(grounds(remote, 'quota-backend-bytes', { plannedQuotaBytes: 10 * GIB })).toContain('over-maximum');
+  });
+
+  it('does not follow from a test load, and has a value for each size of cluster instead', () => {
+    const { answer, cases } = setting(bundled, 'quota-backend-bytes', { expectedDbBytes: 3 * GIB });
+    expect([answer, cases!.map(({ recommended }) => Number(recommended) / GIB)]).toEqual(['cannot tell', [2, 4, 8]]);
   });
 });
 
@@ -207,7 +192,7 @@ describe('auto-compaction-retention', () => {
 describe('the advice for several loads', () => {
   it('has one recommendation for each setting, which fits all loads', () => {
     const grown = (bytes: number) => ({ ...remote, durationS: 60, server: { ...remote.server, dbSizeBytes: bytes } });
-    const perRun = [grown(60_000_000), grown(300_000_000), grown(1000)].map((run) => advise(run).recommendations);
+    const perRun = [grown(60_000_000), grown(2 * GIB), grown(1000)].map((run) => advise(run).recommendations);
     const together = adviceForAll(perRun);
     expect(together.map((one) => one.setting)).toEqual(perRun[0]!.map((one) => one.setting));
     expect(together.find((one) => one.setting === 'quota-backend-bytes')?.recommended).toBe(4 * GIB);

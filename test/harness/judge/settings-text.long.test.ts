@@ -6,12 +6,11 @@ import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { freePorts } from '../../../src/harness/cluster/ports.ts';
-import { SETTING_FORMATS, type SettingFormat } from '../../../src/harness/report/wording/settings-text.ts';
 import { serializeRun } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { describeWithPeers, peerPath } from '../../support/peers.ts';
 import { advise, GIB, remote, rtt, withSettings } from './advised.ts';
-import { defaultsOf, merged } from './merged-settings.ts';
+import { defaultsOf, merged, MERGED_FORMATS, type MergedFormat } from './merged-settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'settings-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -19,11 +18,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 function stored(rttMs: number): string {
   const run = withSettings(remote, { heartbeatIntervalMs: 100, electionTimeoutMs: 1000, quotaBackendBytes: 2 * GIB });
   const path = join(folder, `${rttMs}.json`);
-  writeFileSync(path, serializeRun(advise(run, { ...rtt(rttMs), expectedDbBytes: 3 * GIB })));
+  writeFileSync(path, serializeRun(advise(run, { ...rtt(rttMs), plannedQuotaBytes: 4 * GIB })));
   return path;
 }
 
-async function expectStart(text: string, format: SettingFormat): Promise<void> {
+async function expectStart(text: string, format: MergedFormat): Promise<void> {
   const values = merged(text, format);
   for (const [name, least] of Object.entries(defaultsOf(format)))
     expect(Number(values[name]), name).toBeGreaterThanOrEqual(Number(least));
@@ -52,7 +51,7 @@ async function expectStart(text: string, format: SettingFormat): Promise<void> {
 }
 
 describeWithPeers(['etcd'], 'etcd starts, and nothing is lowered,', () => {
-  it.each(SETTING_FORMATS)('with --format %s', async (format) => {
+  it.each(MERGED_FORMATS)('with --format %s', async (format) => {
     // At 170 ms only the election timeout must change, to less than five heartbeats of k3s.
     for (const command of [
       ['advise', stored(170)],

@@ -10,6 +10,9 @@ import { probeReasons, probeVerdictLine } from '../../../src/harness/report/desc
 import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { ladder, second, sustained, together, wal } from '../../support/probes.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
+import { probeLatencyChart } from '../../../src/harness/report/charts/probe-over-time.ts';
+import { judged } from '../judge/disk/observations.ts';
+import { timed } from '../judge/loaded.ts';
 
 function probe(path: string, ms: number, changes: Partial<Probe> = {}): Probe {
   return upgraded<Probe>({
@@ -205,4 +208,13 @@ describe('the ranking of several disks', () => {
     const rows = lines.slice(1, 5).map((line) => /^ +(\S \S+) +[\d.]+ ms$/.exec(line.slice(0, end))?.[1]);
     expect(rows).toEqual(['✓ /best', '✓ /good', '? /?', '✗ /slow']);
   });
+});
+
+it.each([
+  [5, true],
+  [400, false],
+])('with %i slow syncs of 5,000, says why the chart may cross the limit: %s', (slow, isExplained) => {
+  const series = [0, 1].map((t) => ({ t, count: 2500, p50: 1, p99: 12, max: 12 }));
+  const { caption } = probeLatencyChart({ ...judged({ walFsyncMs: timed(5000, slow, 12) }), series }, 10)!;
+  expect(caption.includes('Single seconds may cross it')).toBe(isExplained);
 });

@@ -49,7 +49,7 @@ describe('every report of a Run', () => {
   });
 
   it('says what the advice on heartbeats needs', async () => {
-    for (const text of await texts(run)) expect(text).toContain('etcdmark probe --peer OTHER-MEMBER:2380');
+    for (const text of await texts(run)) expect(text).toContain('--peer HOST:2380');
   });
 
   it('shows the stored verdict and advice', async () => {

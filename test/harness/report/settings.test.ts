@@ -1,28 +1,30 @@
 /** Heartbeat, election timeout and quota on the first screen. */
 import { expect, it } from 'vitest';
 import { runResult } from '../../../src/harness/report/wording/run/result.ts';
-import { settingsTable } from '../../../src/harness/report/describe/advice.ts';
+import { flat } from '../../../src/harness/report/blocks.ts';
+import { settingsInShort } from '../../../src/harness/report/describe/settings.ts';
+import { toText } from '../../../src/harness/report/formats/text.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import type { Facts, Run, Settings } from '../../../src/harness/results/run/index.ts';
 import { assessmentOf } from '../../../src/harness/store/bundles.ts';
 import { buildProbe } from '../../support/run-builder.ts';
-import { GIB, remote } from '../judge/advised.ts';
+import { bundled, GIB, remote } from '../judge/advised.ts';
 
 function runWith(settings: Settings, facts: Facts = {}, changes: Partial<Run> = {}): Run {
-  const server = { ...remote.server, peerRttMs: undefined };
-  const all = { expectedDbBytes: GIB, ...facts };
+  const server = { ...remote.server, peerRttMs: undefined, dbSizeBytes: GIB };
   return runResult({
     ...remote,
     disk: undefined,
     server,
     target: { ...remote.target, settings },
-    facts: all,
+    facts,
     ...changes,
   });
 }
 
-const rowsOf = ({ recommendations }: Run): string[] =>
-  settingsTable(recommendations).rows.map((row) => (row as string[]).join(' | '));
+const words = (text: string): string => text.replaceAll(/\s+/g, ' ');
+const inShort = (run: Run): string => words(toText(flat(settingsInShort(run.recommendations, run))));
+const started = (facts: Facts = {}, changes: Partial<Run> = {}): Run => runResult({ ...bundled, facts, ...changes });
 const timeouts = (heartbeatIntervalMs: number, electionTimeoutMs: number): Settings => ({
   heartbeatIntervalMs,
   electionTimeoutMs,
@@ -34,30 +36,41 @@ it.each<[Settings, Facts, RegExp]>([
   [
     OWN,
     {},
-    /Heartbeat \| 250 ms \| 100 ms \| Check: .*not measured\n.* 2,500 ms \| 1,000 ms \| Check: .*not measured\nQuota \| 4 GiB \| 2 GiB \| Keep: .*1 GiB/,
+    /Now 250 ms 2,500 ms 2.5 s to 5 s Keep both .* several regions .* not measured. Keep the quota of 4 GiB: the database has 1 GiB/,
   ],
-  [
-    timeouts(100, 1000),
-    apart(300),
-    /100 ms \| 300 ms \| Change: the round trip is 300 ms\n.* 3,000 ms \| Change: 10 round trips/,
-  ],
-  [timeouts(100, 2000), apart(150), /100 ms \| 75 ms \| Keep.*\n.*2,000 ms \| 1,500 ms \| Keep/],
-  [timeouts(500, 1500), apart(1), /1,500 ms \| 2,500 ms \| Change: 5 heartbeats of 500 ms/],
-  [
-    {},
-    apart(1),
-    /Heartbeat \| unknown \| 100 ms \| Check.*\n.*unknown \| 1,000 ms \| Check.*\nQuota \| unknown \| 2 GiB \| Check/,
-  ],
-  [{ quotaBackendBytes: 2 * GIB }, { expectedDbBytes: 3 * GIB }, /2 GiB \| 4 GiB \| Change: .* to 3 GiB/],
-])('says what %j need with %j', (settings, facts, rows) => {
-  expect(rowsOf(runWith(settings, facts)).join('\n')).toMatch(rows);
+  [timeouts(100, 1000), {}, /assumed round trip.* Now 100 ms .* regions \(130 ms\) 130 ms 1,300 ms .* set both/],
+  [timeouts(100, 1000), apart(300), /round trip of 300 ms 300 ms 3,000 ms 3 s to 6 s Set both .* needs 10 round trips/],
+  [timeouts(100, 2000), apart(150), /Now 100 ms 2,000 ms 2 s to 4 s Keep both .* round trip of 150 ms/],
+  [timeouts(500, 1500), apart(1), /500 ms 2,500 ms .* needs 5 heartbeats of 500 ms/],
+  [{}, apart(1), /Failover For a round trip of 1 ms 100 ms 1,000 ms .* minimums.* quota must be at least 2 GiB/],
+  [{ quotaBackendBytes: 2 * GIB }, { plannedQuotaBytes: 4 * GIB }, /Raise the quota from 2 GiB to 4 GiB: the plan/],
+  [{ quotaBackendBytes: 2 * GIB }, { expectedDbBytes: 5 * GIB }, /Keep the quota of 2 GiB/],
+])('says what a running cluster with %j needs with %j', (settings, facts, text) => {
+  expect(inShort(runWith(settings, facts))).toMatch(text);
 });
+
+it('gives the timeouts for each network and the quota for each size, if it knows neither', () => {
+  const text = inShort(started({ expectedDbBytes: 5 * GIB }));
+  expect(text).toMatch(/assumed round trip.* one zone .* 100 ms 1,000 ms 1 s to 2 s .* 130 ms 1,300 ms 1.3 s to 2.6 s/);
+  expect(text).toMatch(/2 GiB fits up to 500 nodes, 4 GiB up to 1,000 nodes and 8 GiB up to 2,000 nodes/);
+});
+
+it('advises the same for a measured round trip as for an assumed one', () => {
+  expect(inShort(started(apart(130)))).toContain('130 ms 130 ms 1,300 ms');
+});
+
+it.each([{}, { ...apart(300), plannedQuotaBytes: 4 * GIB }])(
+  'does not take the settings of started members for those of the user, with %j',
+  async (facts) => {
+    const text = await render(started(facts), 'text');
+    expect(text).not.toMatch(/\bNow\b|\(now|→|Keep (both|the quota|heartbeat)|Raise the quota/);
+  },
+);
 
 it('blames the disk for a timeout that must outlast its stall', () => {
   const disk = buildProbe({ medianMs: 900, samples: 50, changes: { verdict: 'fail' } });
-  expect(rowsOf(runWith(timeouts(100, 1000), apart(1), { disk }))[1]).toMatch(
-    /Change: to outlast a sync of .*fix the disk first/,
-  );
+  for (const run of [runWith(timeouts(100, 1000), apart(1), { disk }), started({}, { disk })])
+    expect(inShort(run)).toMatch(/needs to outlast a sync of .*fix the disk first/);
 });
 
 it('says keep exactly if the advice does', () => {
@@ -65,29 +78,44 @@ it('says keep exactly if the advice does', () => {
     for (const electionMs of [500, 1000, 2500, 5000])
       for (const rttMs of [0.3, 15, 130, 400]) {
         const run = runWith(timeouts(heartbeatMs, electionMs), apart(rttMs));
-        const answers = run.recommendations.slice(0, 2).map(({ answer }) => answer === 'keep');
-        expect(
-          rowsOf(run)
-            .slice(0, 2)
-            .map((row) => row.includes('Keep')),
-        ).toEqual(answers);
+        const isKept = run.recommendations.slice(0, 2).every(({ answer }) => answer === 'keep');
+        expect(inShort(run).includes('Keep both')).toBe(isKept);
       }
 });
 
-it('does not take the present value of an earlier release for a need', () => {
-  const run = runWith(OWN, apart(1));
-  const recommendations = run.recommendations.map((one) => ({ ...one, need: undefined }));
-  expect(rowsOf({ ...run, recommendations })[0]).toMatch(/250 ms \| at most 250 ms \| Keep/);
-});
-
 it.each(['text', 'markdown', 'html'] as const)(
-  'has them in the answer as %s, and asks about no disk that was not tested',
+  'has them in the answer as %s, below the checks, and asks about no disk that was not tested',
   async (format) => {
     const run = runWith(OWN);
     for (const result of [run, assessmentOf([run])]) {
       const text = await render(result, format);
-      expect(text.split(/What to do|Why|Loads/)[0]).toMatch(/Needs[^]*Heartbeat[^]*Election timeout[^]*Quota/);
+      expect(text.split(/What to do:|Why|Loads/)[0]).toMatch(
+        /✓[^]*✓[^]*Heartbeat[^]*Election timeout[^]*Keep the quota/,
+      );
       expect(text).not.toMatch(/Is this disk|several zones/);
     }
   },
 );
+
+/** The text of each folded part of a page, by its title. */
+async function foldedIn(run: Run): Promise<Record<string, string>> {
+  const parts = (await render(run, 'html')).matchAll(/<summary>(.*?)<\/summary>([^]*?)<\/details>/g);
+  const plain = (markup = ''): string => words(markup.replaceAll(/<[^>]*>/g, '').replaceAll('&quot;', '"'));
+  return Object.fromEntries([...parts].map(([, title, body]) => [plain(title), plain(body)]));
+}
+
+it('has lines to paste only where the defaults of a distribution are too short', async () => {
+  const lines = await foldedIn(started());
+  expect(lines['Flags of etcd']).toMatch(
+    /several zones .* the defaults are enough.* several regions .*--heartbeat-interval=130 --election-timeout=1300 $/,
+  );
+  for (const name of ['kubeadm 1.31 and later', 'Talos']) expect(lines[name]).toContain('"1300"');
+  for (const name of ['k3s', 'RKE2', 'Kubespray']) expect(lines[name]).not.toContain('#');
+  expect(lines['OpenShift']).toContain('"controlPlaneHardwareSpeed": "Slower"');
+});
+
+it('pastes nothing below the settings of a running cluster, and nothing if those are unknown', async () => {
+  const raised = await foldedIn(runWith({ ...timeouts(100, 4000), quotaBackendBytes: 16 * GIB }, apart(300)));
+  expect(raised['Flags of etcd']!.trim()).toBe('--heartbeat-interval=300 --election-timeout=4000');
+  for (const settings of [OWN, {}]) expect(await foldedIn(runWith(settings))).not.toHaveProperty('k3s');
+});

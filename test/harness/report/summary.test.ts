@@ -3,12 +3,14 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
+import type { Run, Threshold } from '../../../src/harness/results/run/index.ts';
 import { runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { render, type Result } from '../../../src/harness/report/index.ts';
 import { assessmentOf, probesOf } from '../../../src/harness/store/bundles.ts';
 import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { runCli } from '../../support/cli.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
+import { planned } from '../capacity/planned.ts';
 import { judged } from '../judge/disk/observations.ts';
 import { timed } from '../judge/loaded.ts';
 
@@ -71,7 +73,44 @@ it.each([1, 40])('fits an assessment with syncs of %i ms, with its settings', as
   const runs = ['a', 'b', 'c'].map((name) => upgraded(buildRun({ durationS: 2, name, fsyncMedianMs })));
   const text = await summaryOf(assessmentOf(runs));
   expectOneScreen(text);
-  expect(text).toMatch(/Heartbeat +\d[^]*Election timeout +\d/);
+  expect(text).toMatch(/Heartbeat +Election timeout[^]*one zone .* 100 ms[^]*quota/);
+});
+
+const limits = (...thresholds: [string, Threshold['comparison'], number][]): Partial<Run> => ({
+  profile: {
+    name: 'mine',
+    thresholds: thresholds.map(([metric, comparison, value]) => ({ metric, comparison, value })),
+  },
+});
+const MANY = ['create', 'get', 'list', 'update'].flatMap((kind) =>
+  ['p50', 'p90', 'p99'].map((figure): [string, '<', number] => [`operations.${kind}.responseMs.${figure}`, '<', 20]),
+);
+
+it.each([1, 40])('fits a run with syncs of %i ms, however many limits it has', async (fsyncMedianMs) => {
+  for (const changes of [{}, limits(...MANY)])
+    for (const kind of ['bundled', 'endpoints'] as const) {
+      const text = await summaryOf(runResult(buildRun({ durationS: 3, kind, fsyncMedianMs, changes })));
+      expectOneScreen(`${text}\nReport: report.html`);
+    }
+});
+
+it.each([
+  [0, 0, ['✓ Errors']],
+  [500, 0, ['✗ Errors']],
+  [0, 500, ['✗ Completed requests', '✓ Errors']],
+  [5, 500, ['✗ Errors', '✗ Completed requests']],
+])('has one row for %i errors, and one more for %i requests that were never sent', async (errors, skipped, rows) => {
+  const run = buildRun({ durationS: 2, changes: limits(['total.errors', '=', 0]) });
+  const total = { ...run.total, scheduled: 1000, completed: 1000 - errors - skipped, errors, skipped };
+  const text = await summaryOf(runResult({ ...run, total }));
+  expect(text.match(/[✓✗?] (Errors|Completed requests|Failed requests)/g)).toEqual(rows);
+});
+
+it('breaks the table of a plan on a narrow terminal, and loses no column', async () => {
+  const text = await render(await planned('--nodes=400', '--disk=gp3'), 'text', { summary: true, width: 60 });
+  expect(text.split('\n').filter((line) => line.length > 60 && !line.startsWith('etcdmark '))).toEqual([]);
+  expect(text).toMatch(/You have[^]*Minimum then\n +Size +4.36 GiB/);
+  expect(text.replaceAll(/\s+/g, ' ')).toContain('a round trip of up to 15 ms is assumed');
 });
 
 it('puts the failure of a gate first, with the figures that were measured', async () => {

@@ -1,12 +1,12 @@
 /** An assessment at a glance: one answer, the checks of the probe, a row for each load, and the settings. */
-import { isOfProbe, loadVerdict } from '../../judge/index.ts';
+import { isOfProbe, loadReasons, loadVerdict } from '../../judge/index.ts';
 import { assessmentDecision } from '../wording/run/result.ts';
 import { countOf, formatMs, type Probe, type Recommendation, type Run, type Verdict } from '../../results/run/index.ts';
 import { type AnswerBlock, type CheckRow, flat, type Item, worstMarksFirst } from '../blocks.ts';
 import type { ResultOf } from '../result.ts';
 import { joined, orDash, shareOf } from './parts.ts';
-import { probeNotes, probeRows, probeSentence, testedText } from './probe-summary.ts';
-import { conditionsText, loadName, responseLimitMs } from './run-answer.ts';
+import { nextLines, probeNotes, probeRows, probeSentence, testedText } from './probe-summary.ts';
+import { conditionsText, loadName, responseLimitMs, shareOfLimit } from './run-answer.ts';
 import { settingsInShort } from './settings.ts';
 
 export function assessmentSummary(
@@ -23,16 +23,14 @@ export function assessmentSummary(
     undecided.length > 0 && `This machine could not judge ${countOf(undecided.length, 'load')}, so the probe decides.`,
     isSettled && 'The probe was inconclusive, but the members met every limit.',
   ];
+  // The row of a failed load has the figure.
+  const decided = verdict === 'fail' && decision.row ? decision.note : decision.text;
   const notes: Item[] = [
-    ...(isByProbe || isSettled || !isDecided ? [] : [{ mark: verdict, text: decision.text }]),
+    ...(isByProbe || isSettled || !isDecided || !decided ? [] : [{ mark: verdict, text: decided }]),
     ...(probe ? probeNotes(probe) : []),
     ...settled.flatMap((text) => (text ? { text } : [])),
   ];
-  const next = [
-    probe && testedText(probe),
-    conditionsText(runs[0]!, isByProbe || isSettled).trim(),
-    isDecided && decision.next,
-  ];
+  const tested = joined([probe && testedText(probe), conditionsText(runs[0]!, isByProbe || isSettled).trim()], ' ');
   const deciding = runs.find(({ profile }) => profile.name === decision.load);
   const rows = (probe ? probeRows(probe) : []).map((row): CheckRow =>
     isSettled && row.mark === 'inconclusive' ? { ...row, mark: 'info' } : row,
@@ -46,7 +44,7 @@ export function assessmentSummary(
     checks: worstMarksFirst([...rows, ...runs.map((run) => loadRow(run, verdict))]),
     settings: flat(settingsInShort(recommendations, runs[0]!)),
     notes,
-    next: [joined(next, ' ')].filter(Boolean),
+    next: nextLines(verdict, tested, isDecided ? decision.next : undefined),
   };
 }
 
@@ -56,10 +54,21 @@ function loadSentence(verdict: Verdict, load: string | undefined, probe: Probe |
   return `etcd${probe === undefined ? '' : ` on ${probe.path}`} ${outcome} under the load of ${load}`;
 }
 
-/** What a load misses need not be its response time, so only a pass shows that. */
+/** A load that fails shows the limit that it missed, and one that passes its response time. */
 function loadRow(run: Run, whole: Verdict): CheckRow {
   const verdict = loadVerdict(run);
   const { name } = run.profile;
+  const [reason] = loadReasons(run);
+  if (verdict === 'fail' && whole === 'fail' && reason?.row !== undefined) {
+    const { row } = reason;
+    return {
+      mark: verdict,
+      name,
+      value: row.value,
+      limit: `${row.name} ${row.limit}`,
+      share: shareOfLimit(reason, run),
+    };
+  }
   if (verdict !== 'pass') {
     return {
       mark: whole === 'pass' ? 'info' : verdict,

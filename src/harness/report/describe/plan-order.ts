@@ -87,18 +87,25 @@ export function machineFact(plan: Plan): Fact {
 }
 
 /** Timeouts may be set higher already, as by k3s. */
-export function settingsFact({ settings, presentQuotaBytes }: Plan): Fact {
+export function settingsFact(plan: Plan): Fact {
+  const { settings, presentQuotaBytes } = plan;
   const of = (name: string): number => Number(settings.find(({ setting }) => setting === name)?.recommended);
   const timeouts = `heartbeat ${formatMs(of('heartbeat-interval'))}, election timeout ${formatMs(of('election-timeout'))}`;
   const quotaBytes = of('quota-backend-bytes');
   const raise =
     presentQuotaBytes && presentQuotaBytes < quotaBytes ? `: raise it from ${formatBytes(presentQuotaBytes)}` : '';
-  return ['Settings', `at least ${timeouts}, quota ${formatBytes(quotaBytes)}${raise}`];
+  const roundTrip = roundTripOf(plan);
+  const assumed = roundTrip?.origin === 'assumed' ? `; ${roundTrip.name} is assumed` : '';
+  return ['Settings', `at least ${timeouts}, quota ${formatBytes(quotaBytes)}${raise}${assumed}`];
+}
+
+function roundTripOf({ inputs }: Plan): Plan['inputs'][number] | undefined {
+  return inputs.find(({ name }) => name.startsWith('a round trip'));
 }
 
 export function settingsToPaste(plan: Plan): Blocks {
   const linesIn = (format: SettingFormat): Blocks => paste(planSettingsText(plan, format).trimEnd());
-  const roundTrip = plan.inputs.find(({ name }) => name.includes('round trip'));
+  const roundTrip = roundTripOf(plan);
   return section(
     'Settings of etcd (keep higher values)',
     linesIn('flags'),

@@ -64,8 +64,9 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
     ];
   }
   const about = joined([plan.source, countOf(plan.members, 'member'), `planned on ${plan.horizon.from}`]);
+  const check = decided.verdict === 'pass' && 'Probe each volume before etcd uses it. The commands are at the end.';
   return [
-    answer({ ...decided, about, next: [holdsForText(plannedCluster(plan)) ?? []].flat() }),
+    answer({ ...decided, about, next: [joined([holdsForText(plannedCluster(plan)), check], ' ')].filter(Boolean) }),
     inMarkdown(facts([cluster, ['Database of etcd', database]])),
     facts(counted),
     warnings,

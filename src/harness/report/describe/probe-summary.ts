@@ -26,8 +26,13 @@ export function probeSummary(
     text: probeSentence(probe),
     checks: probeRows(probe),
     notes: probeNotes(probe),
-    next: [joined([testedText(probe), probe.next], ' ')].filter(Boolean),
+    next: nextLines(probe.verdict, testedText(probe), probe.next),
   };
+}
+
+/** What to do about a failure has a line of its own. */
+export function nextLines(verdict: Verdict, tested: string | undefined, next: string | undefined): string[] {
+  return (verdict === 'fail' ? [tested, next] : [joined([tested, next], ' ')]).flatMap((line) => line || []);
 }
 
 /** `/var/lib/etcd is good for etcd (300 nodes)`. In an assessment, the members can have settled the `verdict`. */

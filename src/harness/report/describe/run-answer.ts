@@ -100,7 +100,7 @@ function isRepeated({ metric, verdict }: Reason, { reasons = [], total }: Run): 
   return metric === 'total.completedShare' && (verdict === 'pass' || isOnlyErrors);
 }
 
-function shareOfLimit(reason: Reason, run: Run): number | undefined {
+export function shareOfLimit(reason: Reason, run: Run): number | undefined {
   if (reason.needed !== undefined) return shareOfCheck(reason);
   const [threshold, other] = run.profile.thresholds?.filter(({ metric }) => metric === reason.metric) ?? [];
   if (threshold === undefined || other !== undefined || threshold.comparison === '=') return undefined;

@@ -27,17 +27,20 @@ const KEEP_HIGHER =
 export function linesToPaste(cases: readonly PastedCase[], isNew: boolean): Blocks {
   const settingsFor = ({ settings }: PastedCase, format: SettingFormat): readonly Advised[] =>
     isNew ? aboveDefaults(settings, format) : settings;
-  const hasLines = (one: PastedCase): boolean => /^--/m.test(pasteText(settingsFor(one, 'flags'), 'flags'));
-  if (!cases.some(hasLines)) return undefined;
+  const textOf = (one: PastedCase, format: SettingFormat): string => pasteText(settingsFor(one, format), format);
+  if (!cases.some((one) => /^--/m.test(textOf(one, 'flags')))) return undefined;
   const linesIn = (format: SettingFormat): Blocks =>
-    cases.map((one) => [
-      paragraph(one.when && `For members in ${one.when}:`),
-      paste(pasteText(settingsFor(one, format), format).trimEnd()),
-    ]);
+    cases.map((one) => {
+      const where = one.when && `For members in ${one.when}`;
+      const isSet = settingsFor(one, format).some(({ answer }) => answer === 'change' || answer === 'set');
+      if (isSet) return [paragraph(where && `${where}:`), paste(textOf(one, format).trimEnd())];
+      return paragraph(`${where ?? 'For your cluster'}, ${isNew ? 'the defaults' : 'your settings'} are enough.`);
+    });
+  const assumed = cases.some(({ when }) => when !== undefined) ? ' The round trips in brackets are assumed.' : '';
   return detail(
     section(
       'Lines to paste',
-      paragraph(KEEP_HIGHER),
+      paragraph(KEEP_HIGHER + assumed),
       folded('Flags of etcd', linesIn('flags')),
       forDistributions(linesIn),
     ),

@@ -77,8 +77,9 @@ function timeoutsInShort(advice: readonly Recommendation[], settle: string | und
       paragraph(`${joined(['Keep both timeouts: they are long enough', reach], ' ')}.`),
     ];
   }
-  const isRaised = election.answer !== 'keep' && Number(election.recommended) > RAISED_ONLY[election.setting]!;
-  const why = isRaised && election.need && `The election timeout: ${election.need.because}.`;
+  const { need, recommended, answer, setting } = election;
+  const isRaised = answer !== 'keep' && need?.value === recommended && need.value > RAISED_ONLY[setting]!;
+  const why = isRaised && `The election timeout needs ${need.because}.`;
   const action = !isKnown
     ? 'These are minimums: keep longer timeouts.'
     : isAssumed

@@ -112,6 +112,7 @@ export function shortageWords({
   share,
   otherCpus,
 }: Shortage): Record<'because' | 'detail' | 'next', string> {
+  const named = member.startsWith('member') ? member : `member ${member}`;
   const lost = `${formatShare(share)} of the time`;
   const [because, detail, next] = {
     'cpu-limit': [
@@ -122,7 +123,7 @@ export function shortageWords({
     stopped: [`${member} was stopped`, `a signal kept ${member} stopped ${lost}`, `Find out what stops ${member}.`],
     'steal-time': [
       'the host took CPU time from this machine',
-      `member ${member} got no CPU ${lost}, mostly because of the host (steal time)`,
+      `${named} got no CPU ${lost}, mostly because of the host (steal time)`,
       DEDICATED_CPUS,
     ],
     'other-programs': [
@@ -130,8 +131,8 @@ export function shortageWords({
       `other programs used ${formatNumber(otherCpus)} CPUs, and ${member} waited for one ${lost}`,
       MORE_CPUS,
     ],
-    crowded: ['this machine is short of CPU', `member ${member} waited for a CPU ${lost}`, MORE_CPUS],
-    saturated: ['this machine is short of CPU', `member ${member} used all of its one CPU`, MORE_CPUS],
+    crowded: ['this machine is short of CPU', `${named} waited for a CPU ${lost}`, MORE_CPUS],
+    saturated: ['this machine is short of CPU', `${named} used all of its one CPU`, MORE_CPUS],
   }[id] as [string, string, string];
   return { because, detail, next };
 }

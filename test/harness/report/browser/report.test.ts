@@ -61,7 +61,14 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
       ...healthy,
       operations: { 'update status of horizontalpodautoscalers in all namespaces': healthy.total },
     };
-    const renderings = { kinds: [kinds], healthy: [healthy], awkward: [named], comparison: [healthy, awkward] };
+    const failed = buildRun({ durationS: 8, fsyncMedianMs: 40, changes: { verdict: 'fail' } });
+    const renderings = {
+      failed: [failed],
+      kinds: [kinds],
+      healthy: [healthy],
+      awkward: [named],
+      comparison: [healthy, awkward],
+    };
     for (const [name, runs] of Object.entries(renderings)) {
       const path = join(folder, `${name}.html`);
       writeFileSync(path, await render(upgraded(runsOf(runs)), 'html'));
@@ -214,12 +221,28 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     });
   });
 
-  it.each([390, 1280])('an assessment has its timeouts and its quota on the first screen at %d px', async (width) => {
-    await withPage('assessment', { width, folded: true }, async (page) => {
-      const settings = page.locator('header table', { hasText: 'Keep or change' });
-      expect(await settings.locator('tbody th').allInnerTexts()).toEqual(['Heartbeat', 'Election timeout', 'Quota']);
-      const { y, height } = (await settings.boundingBox())!;
+  it.each([390, 1280])(
+    'an assessment has its checks, and below them its timeouts, on the first screen at %d px',
+    async (width) => {
+      await withPage('assessment', { width, folded: true }, async (page) => {
+        const checks = (await page.locator('header .checks').boundingBox())!;
+        const { y, height } = (await page.locator('header table', { hasText: 'Failover' }).boundingBox())!;
+        expect(checks.y + checks.height).toBeLessThan(y);
+        expect(y + height).toBeLessThan(HEIGHT);
+      });
+    },
+  );
+
+  it('a failed check is on the first screen of a phone, with a bar that crosses its limit', async () => {
+    await withPage('failed', { width: 390, folded: true }, async (page) => {
+      const row = page.locator('.checks tr', { has: page.locator('.sign.fail') }).first();
+      const { y, height } = (await row.boundingBox())!;
       expect(y + height).toBeLessThan(HEIGHT);
+      const [bar, limit] = [
+        (await row.locator('rect').last().boundingBox())!,
+        (await row.locator('path').boundingBox())!,
+      ];
+      expect(bar.x + bar.width).toBeGreaterThan(limit.x + limit.width);
     });
   });
 

@@ -1,17 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { advised } from '../../../../src/harness/report/wording/run/result.ts';
-import { pasteText, SETTING_FORMATS } from '../../../../src/harness/report/wording/settings-text.ts';
+import { pasteText, type SettingFormat } from '../../../../src/harness/report/wording/settings-text.ts';
 import { GIB, remote, rtt, withSettings } from '../../judge/advised.ts';
-import { defaultsOf, merged } from '../../judge/merged-settings.ts';
+import { defaultsOf, merged, MERGED_FORMATS } from '../../judge/merged-settings.ts';
 
-const textFor = (format: (typeof SETTING_FORMATS)[number], rttMs: number, heartbeatIntervalMs = 100): string => {
+const textFor = (format: SettingFormat, rttMs: number, heartbeatIntervalMs = 100): string => {
   const settings = { heartbeatIntervalMs, electionTimeoutMs: 10 * heartbeatIntervalMs, quotaBackendBytes: 64 * GIB };
   return pasteText(advised(withSettings(remote, settings), rtt(rttMs)).recommendations, format);
 };
 
 describe('settings to paste', () => {
-  it.each(SETTING_FORMATS)('as %s lower no default, and have timeouts that etcd accepts', (format) => {
+  it.each(MERGED_FORMATS)('as %s lower no default, and have timeouts that etcd accepts', (format) => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 12_000 }), fc.integer({ min: 10, max: 1000 }), (rttMs, heartbeatMs) => {
         const values = merged(textFor(format, rttMs, heartbeatMs), format);
@@ -27,6 +27,25 @@ describe('settings to paste', () => {
     expect(textFor('flags', 170)).toBe('--heartbeat-interval=100\n--election-timeout=1700\n');
     const { recommendations } = advised(withSettings(remote, { heartbeatIntervalMs: 100 }), rtt(600));
     expect(pasteText(recommendations, 'flags')).not.toMatch(/^--/m);
+  });
+
+  it.each([
+    [20, false, false],
+    [170, true, false],
+    [250, true, false],
+    [260, true, true],
+  ])('for OpenShift at %d ms choose the slower profile: %s, and say that it is too short: %s', (rttMs, ...expected) => {
+    const text = textFor('openshift', rttMs);
+    expect([/^oc patch .*"Slower"/m.test(text), text.includes('not enough')]).toEqual(expected);
+    expect(text).not.toContain('Standard');
+  });
+
+  it.each([
+    [8, /^# Change nothing/],
+    [10, /^# The quota must be 10 GiB/],
+  ])('for OpenShift, whose quota is 8 GiB, say of %d GiB: %s', (size, text) => {
+    const quota = { setting: 'quota-backend-bytes', answer: 'change', recommended: size * GIB } as const;
+    expect(pasteText([quota], 'openshift')).toMatch(text);
   });
 
   it('have a lower snapshot-count only as a comment', () => {

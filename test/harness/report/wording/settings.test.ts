@@ -23,8 +23,13 @@ it('states the cost of a longer election timeout, also for each network', () => 
 
 it.each<[string, RegExp, Run, Facts?]>([
   ['election-timeout', /fdatasync p99 .*\nFix the slow disk first/, { ...remote, disk: slowDisk }],
-  ['quota-backend-bytes', /above the 8 GiB/, remote, { expectedDbBytes: 7 * GIB }],
-  ['quota-backend-bytes', /bundled cluster, which is not etcd/, bundled],
+  ['quota-backend-bytes', /above the 8 GiB/, remote, { plannedQuotaBytes: 10 * GIB }],
+  [
+    'quota-backend-bytes',
+    /size of your cluster is unknown.*\nIf the load .* never ended.* 3 GiB/,
+    bundled,
+    { expectedDbBytes: 3 * GIB },
+  ],
   ['auto-compaction-retention', /compacts the history every 5 min\n.*needs this setting; 60 min/, remote],
   ['snapshot-count', /^etcd keeps up to 100,000 entries.*\n.*reached in/, withSettings(remote, { snapshotCount: 1e5 })],
 ])('explains the %s with %s', (name, words, run, facts) => {
