@@ -112,7 +112,7 @@ describe('quota and size', () => {
       ['assess', folder, '--probe-duration=1s', ...output, ...flags],
       env,
     );
-    const { sizeBytes } = plan.order.minimum;
+    const { sizeBytes } = plan.order.minimum!;
     expect([sizeOf(probe), sizeOf(disk!)]).toEqual([sizeBytes, sizeBytes]);
     expect(new Set(runs.map(quotaOf))).toEqual(new Set([plan.quotaBytes.value]));
   }
