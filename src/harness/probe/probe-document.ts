@@ -34,8 +34,9 @@ export function probeDocument(parts: DocumentParts): Probe {
     ...(rest.load?.name === undefined ? { peerRttMs } : parts.options.cluster),
     databaseBytes: rest.compaction && databaseBytes,
   };
-  const { plan, advisedQuotaBytes, isStrict, durationS: givenS, durationFlag: flag = '--duration' } = parts.options;
+  const { plan, isStrict, durationS: givenS, durationFlag: flag = '--duration' } = parts.options;
   const database = parts.options.database ?? rest.database;
+  const { advisedQuotaBytes = database?.quotaBytes } = parts.options;
   const isLikeFio = parts.recipe.fioFlags !== undefined;
   const windows = windowsOf(result, isLikeFio);
   const preallocation = parts.preparation === 'fallocate' ? 'fallocate' : 'none';

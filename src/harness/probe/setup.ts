@@ -29,7 +29,7 @@ export interface ProbeOptions extends RecipeOptions {
   readonly cluster?: StatedCluster;
   /** By default what the load leaves in it. */
   readonly database?: Probe['database'] | undefined;
-  /** The quota that the answer will advise, if that is more than the database needs. */
+  /** The quota of the plan for the cluster. By default the one that the database needs. */
   readonly advisedQuotaBytes?: number;
   readonly isStrict?: boolean;
   /** The flag that sets `durationS`, for next steps. */

@@ -111,7 +111,9 @@ describe('the members of an assessment', () => {
     useMember({ ...HEALTHY_MEMBER, walMs: 15 });
     const { exitCode, text } = await said('assess');
     expect(exitCode).toBe(99);
-    expect(text).toMatch(/^✗ etcd on \S+ misses a limit .* ✗ \S+ 15.9 ms WAL fsync p99 of a must be below 10 ms .* Use a faster disk\./);
+    expect(text).toMatch(
+      /^✗ etcd on \S+ misses a limit .* ✗ \S+ 15.9 ms WAL fsync p99 of a must be below 10 ms .* Use a faster disk\./,
+    );
   });
 
   it('do not settle a probe that is just over its limit', async () => {

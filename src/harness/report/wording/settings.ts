@@ -46,7 +46,7 @@ function recommendation(advice: Advice): Recommendation {
     answer,
     recommended,
     because: because.map(wordedEvidence),
-    ...(recommended === null ? { settle: settleText(because[0]!) } : definedOf({ cost })),
+    ...definedOf({ settle: recommended === null ? settleText(because[0]!) : undefined, cost }),
   };
 }
 
@@ -54,7 +54,9 @@ const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' 
   'heartbeat-interval': (advice) => timeout(advice),
   'election-timeout': (advice) => ({
     ...timeout(advice, failoverText),
-    cost: `After a leader fails, writes fail for ${failoverText(Number(advice.recommended))}, until a new leader is elected`,
+    ...(advice.recommended !== null && {
+      cost: `After a leader fails, writes fail for ${failoverText(Number(advice.recommended))}, until a new leader is elected`,
+    }),
   }),
   'quota-backend-bytes': ({ cases }) => ({
     unit: 'bytes',

@@ -216,7 +216,7 @@ const ProbedDatabaseSchema = storedObject({
   isGiven: z.boolean(),
   /** What etcd can have of the volume. */
   roomBytes: quantity.optional(),
-  /** The quota for this size, and the one that the loads of an assessment need. */
+  /** The quota for this size, and the one of the plan for the cluster. */
   quotaBytes: quantity.optional(),
   advisedQuotaBytes: quantity.optional(),
 });

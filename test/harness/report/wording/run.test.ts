@@ -119,3 +119,14 @@ describe('the report', () => {
     expect(await page(recorded('none'))).not.toContain('Where the time went');
   });
 });
+
+it('has one first step for a disk that several members share', () => {
+  const { cause } = runResult(loaded({ ...p99(200), ...syncs({ 64: 1000 }), target: { kind: 'etcd', members: 3 } }));
+  expect(cause).toMatchObject({
+    because: 'the disk is too slow for the 3 members that share it',
+    steps: [
+      'Run this again with --members 1.',
+      expect.stringMatching(/^If one member misses the limit too, move the data/),
+    ],
+  });
+});
