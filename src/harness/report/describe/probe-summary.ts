@@ -15,7 +15,7 @@ import {
   type Verdict,
 } from '../../results/run/index.ts';
 import { type AnswerBlock, type CheckRow, type Item, type Mark, MARKS, worstMarksFirst } from '../blocks.ts';
-import { joined } from './parts.ts';
+import { joined, shareOfCheck } from './parts.ts';
 import { isFioTest, isRemark, neighbourText, p99Name } from './probe-answer.ts';
 
 export function probeSummary(
@@ -26,8 +26,13 @@ export function probeSummary(
     text: probeSentence(probe),
     checks: probeRows(probe),
     notes: probeNotes(probe),
-    next: [joined([testedText(probe), probe.next], ' ')].filter(Boolean),
+    next: nextLines(probe.verdict, testedText(probe), probe.next),
   };
+}
+
+/** What to do about a failure has a line of its own. */
+export function nextLines(verdict: Verdict, tested: string | undefined, next: string | undefined): string[] {
+  return (verdict === 'fail' ? [tested, next] : [joined([tested, next], ' ')]).flatMap((line) => line || []);
 }
 
 /** `/var/lib/etcd is good for etcd (300 nodes)`. In an assessment, the members can have settled the `verdict`. */
@@ -97,6 +102,7 @@ function rowOf(probe: Probe, check: Check): CheckRow {
     name,
     value: measured === undefined ? 'not measured' : besideLimit(measured, needed, format),
     limit: `${word} ${format(needed)}${period}`,
+    share: shareOfCheck(check),
   };
 }
 
