@@ -1,15 +1,19 @@
 /** Checks backups of etcd: whether the file is whole, whether it restores, how long that takes, and what is in it. */
+import { basename } from 'node:path';
 import { BoltDamage } from '../../common/bolt/reader.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { judgeBackup, type BackupEvidence } from '../judge/index.ts';
 import { wordedBackup } from '../report/wording/backup.ts';
+import type { ProgressReporter, Step } from '../results/progress.ts';
 import { worstVerdict } from '../results/run/index.ts';
 import { inspectBackup } from './inspect.ts';
-import { restoreBackup, type RestoreOptions } from './restore.ts';
+import { filePassS } from './pace.ts';
+import { restoreBackup, type RestoreOptions, type RestorePhase } from './restore.ts';
 import { NotUnpacked, withUnpacked } from './unpack.ts';
 import type { BackupDocument } from '../results/documents.ts';
 
-export interface CheckOptions extends RestoreOptions {
+export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
+  readonly progress: ProgressReporter;
   /** Accept a database that was copied from a data directory. */
   readonly skipHashCheck: boolean;
   /** A backup fails if it has fewer keys than this share of the largest other one. */
@@ -21,10 +25,15 @@ export interface CheckOptions extends RestoreOptions {
 export async function checkBackups(files: readonly string[], options: CheckOptions): Promise<BackupDocument> {
   // A wrong name is reported before minutes are spent on the other files.
   for (const path of [...files, ...options.previous]) nodeDisk().open(path, 'read').close();
+  const [ofPrevious, ofFiles] = [options.previous.map(stepsOf), files.map(stepsOf)];
+  options.progress.plan([
+    ...ofPrevious.map(({ reading }) => reading),
+    ...ofFiles.flatMap(({ reading, restoring, comparing }) => [reading, restoring, comparing]),
+  ]);
   const previous: BackupEvidence[] = [];
-  for (const path of options.previous) previous.push(await checkFile(path, false, options));
+  for (const steps of ofPrevious) previous.push(await checkFile(steps, false, options));
   const beside: BackupEvidence[] = [];
-  for (const path of files) beside.push(await checkFile(path, true, options));
+  for (const steps of ofFiles) beside.push(await checkFile(steps, true, options));
   const results = beside.map((one) => ({
     file: one.file,
     ...wordedBackup(judgeBackup(one, { previous, beside }, options.minShare)),
@@ -37,7 +46,18 @@ export async function checkBackups(files: readonly string[], options: CheckOptio
   return { schemaVersion: 1, kind: 'backup', ...last, verdict, text, files: results };
 }
 
-async function checkFile(file: string, restores: boolean, options: CheckOptions): Promise<BackupEvidence> {
+interface FileSteps extends Readonly<Record<'reading' | RestorePhase, Step>> {
+  readonly file: string;
+}
+
+function stepsOf(file: string): FileSteps {
+  const stepOf = (doing: string): Step => ({ phase: `${doing} ${basename(file)}`, aboutS: filePassS(file) });
+  return { file, reading: stepOf('reading'), restoring: stepOf('restoring'), comparing: stepOf('comparing the keys of') };
+}
+
+async function checkFile(steps: FileSteps, restores: boolean, given: CheckOptions): Promise<BackupEvidence> {
+  const { file } = steps;
+  const options = { ...given, onPhase: (phase: RestorePhase) => given.progress.begin(steps[phase]) };
   const check = async (path: string): Promise<BackupEvidence> => {
     const opened = nodeDisk().open(path, 'read');
     const found = await inspectBackup(opened, !options.skipHashCheck, options.signal).finally(() => opened.close());
@@ -46,7 +66,7 @@ async function checkFile(file: string, restores: boolean, options: CheckOptions)
     const restored = restores && keys.size > 0 ? await restoreBackup(path, found, options) : undefined;
     return { file, figures, restored };
   };
-  options.onPhase('reading');
+  options.progress.begin(steps.reading);
   try {
     return await withUnpacked(file, check, options);
   } catch (error) {

@@ -7,6 +7,8 @@ import type { Restored } from '../judge/index.ts';
 import type { Inspection } from './inspect.ts';
 import { startFromBackup } from './start.ts';
 
+export type RestorePhase = 'restoring' | 'comparing';
+
 export interface RestoreOptions {
   /** An etcd binary with etcdutl or etcdctl beside it; the bundled server if undefined. */
   readonly etcd: string | undefined;
@@ -15,7 +17,7 @@ export interface RestoreOptions {
   readonly user: ControlOptions['user'];
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  readonly onPhase: (phase: string) => void;
+  readonly onPhase: (phase: RestorePhase) => void;
 }
 
 /** etcd's default quota. */
@@ -36,7 +38,7 @@ export async function restoreBackup(path: string, backup: Inspection, options: R
   try {
     const restoreS = Math.round(clock.nowMs() - startedMs) / 1000;
     if (backup.hasAuth && options.user === undefined) return { restoreS, difference: undefined, isLocked: true };
-    onPhase('comparing keys');
+    onPhase('comparing');
     const user = options.user === undefined || !backup.hasAuth ? {} : { user: options.user };
     const difference = await compareKeys(backup, { ...target.connection, ...user }, signal);
     return { restoreS, difference, isLocked: false };

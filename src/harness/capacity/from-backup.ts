@@ -17,6 +17,7 @@ const NO_RATES =
   'A backup without Kubernetes does not tell how often its keys are written: use --endpoints to measure that.';
 /** A kind with a hundredth of the file gets some dozens of them. */
 const VALUES_READ_FOR_WRITERS = 5_000;
+const REVISIONS_PER_REPORT = 5_000;
 const NO_WRITES = { updates: 0, creates: 0, bytes: 0 };
 
 /** An empty root stands for keys that have no kinds. */
@@ -38,6 +39,7 @@ export function observeBackup(
   file: Pick<DiskFile, 'read' | 'sizeBytes'>,
   keyPrefix?: string,
   compactEveryS = COMPACT_EVERY_S,
+  onRead?: (share: number) => void,
 ): Observed {
   const bolt = readBolt(file);
   const store = storedRoot(bolt, keyPrefix);
@@ -49,7 +51,10 @@ export function observeBackup(
   const tally = new Tally(store, inUseBytes / VALUES_READ_FOR_WRITERS);
   const recent = new Map<string, typeof NO_WRITES>();
   let hasPrefix = keyPrefix === undefined;
+  let [revisionsRead, readBytes] = [0, 0];
   for (const { main, isTombstone, kv } of storedRevisions(bolt)) {
+    readBytes += kv.length;
+    if (++revisionsRead % REVISIONS_PER_REPORT === 0) onRead?.(readBytes / inUseBytes);
     const [key, value] = [keyOf(kv), isTombstone ? undefined : valueOf(kv)];
     // etcdutl marks a revision without a key, with --bump-revision.
     if (key === '') continue;

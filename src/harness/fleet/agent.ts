@@ -100,7 +100,7 @@ export type AgentMessage =
   | { readonly id: number; readonly error: string; readonly isUsage: boolean }
   | { readonly id: number; readonly progress: unknown };
 
-export interface AgentProgress {
+interface AgentProgress {
   readonly elapsedS: number;
   readonly leftS: number;
   readonly p99Ms?: number;

@@ -4,8 +4,9 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
+import type { ProgressReporter } from '../results/progress.ts';
 import type { Probe } from '../results/run/index.ts';
-import type { AgentCalls, AgentMessage, AgentProgress, AgentRequest } from './agent.ts';
+import type { AgentCalls, AgentMessage, AgentRequest } from './agent.ts';
 import { attempt } from '../host/tree.ts';
 
 export type Request<Name extends keyof AgentCalls> = Parameters<AgentCalls[Name]>[0];
@@ -39,8 +40,7 @@ export interface StartedAgents {
 export interface FleetEnvironment {
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  readonly onProgress: (phase: string, progress: Pick<AgentProgress, 'elapsedS'> & Partial<AgentProgress>) => void;
-  readonly onNotice: (text: string) => void;
+  readonly progress: ProgressReporter;
   readonly onPartial?: (soFar: Probe) => void;
 }
 

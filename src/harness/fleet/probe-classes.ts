@@ -5,6 +5,8 @@
 import { definedOf } from '../../common/base/defined.ts';
 import { errorMessage } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
+import { usualProbeS } from '../probe/index.ts';
+import type { Step } from '../results/progress.ts';
 import type { HostProbeOptions } from './agent.ts';
 import type { FleetEnvironment } from './channel.ts';
 import {
@@ -36,6 +38,8 @@ import { probeHost } from './probe-fleet.ts';
 const SETTLE_MS = 10_000;
 /** Assumed: enough for a provisioner to detach and delete a volume. */
 const RECLAIM_MS = 60_000;
+/** Assumed, for the time left: a volume is made and attached, and later removed. */
+const CLAIM_S = 30;
 
 interface Cluster extends KubernetesOptions, ClaimOptions {
   readonly kubectl: Kubectl;
@@ -56,11 +60,14 @@ export async function probeClasses(
   const known = await kubectl.list<{ metadata: { name: string } }>('storageclasses').catch(() => undefined);
   const cluster = { ...options, kubectl, isOpenShift, knownClasses: known?.map(({ metadata }) => metadata.name) };
   const measured: MeasuredHost[] = [];
-  for (const storageClass of options.classes) {
+  const aboutS = CLAIM_S + usualProbeS(probe);
+  const steps = options.classes.map((name) => ({ phase: `probing ${name}`, aboutS }));
+  environment.progress.plan(steps);
+  for (const [i, storageClass] of options.classes.entries()) {
     measured.push(
       options.signal.aborted
         ? { host: storageClass, error: 'interrupted before its turn' }
-        : await probeClass(storageClass, cluster, { ...probe, path: MOUNT }, environment),
+        : await probeClass(storageClass, cluster, { ...probe, path: MOUNT }, environment, steps[i]!),
     );
   }
   return measured;
@@ -71,14 +78,16 @@ async function probeClass(
   cluster: Cluster,
   probe: HostProbeOptions,
   environment: FleetEnvironment,
+  step: Step,
 ): Promise<MeasuredHost> {
-  const { kubectl, classes, signal } = cluster;
-  const phase = `${storageClass} (${classes.indexOf(storageClass) + 1} of ${classes.length})`;
+  const { kubectl, signal } = cluster;
+  const { progress } = environment;
   const name = jobName();
   const job = classJob({ ...cluster, ...AGENT_JOB, name, storageClass, deadlineS: lifeS(probe.durationS) });
   const seen: { node?: string | undefined; claim?: KubernetesClaim | undefined; unremoved?: Leftover } = {};
   let measured: MeasuredHost;
-  environment.onProgress(`${phase}: waiting for a volume`, { elapsedS: 0 });
+  progress.begin(step);
+  progress.update({ phase: `${storageClass}: waiting for a volume`, elapsedS: 0 });
   try {
     const { agents, failed, close } = await startJob(
       {
@@ -89,7 +98,7 @@ async function probeClass(
         refusalHint: () => 'Use a namespace that allows them, with --namespace',
         whyHopeless: pendingWatch(storageClass, name, cluster),
         beforeRemoval: async () => {
-          environment.onProgress(`${phase}: removing the claim`, { elapsedS: 0 });
+          progress.update({ phase: `${storageClass}: removing the claim`, elapsedS: 0 });
           seen.claim = await claimOf(name, kubectl);
         },
       },
@@ -100,7 +109,7 @@ async function probeClass(
         return [{ host: storageClass, pod }];
       },
     );
-    measured = agents[0] === undefined ? failed[0]! : await probeHost(agents[0], { probe }, environment, phase);
+    measured = agents[0] === undefined ? failed[0]! : await probeHost(agents[0], { probe }, environment, step);
     await close().catch((error: unknown) => {
       seen.unremoved = {
         text: `The Job ${name} and its claim could not be removed (${errorMessage(error)}). Kubernetes removes them later, or now with:`,

@@ -2,10 +2,12 @@
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { formatAddress } from '../../common/base/network.ts';
 import { pause } from '../../common/platform/clock.ts';
+import { usualProbeS } from '../probe/index.ts';
+import type { Step } from '../results/progress.ts';
 import type { HostProbeOptions, MemberState } from './agent.ts';
 import type { Agent, FleetEnvironment } from './channel.ts';
 import type { FailedLink, FleetMeasurement, MeasuredHost, RoundTrip } from './document.ts';
-import { findSharedStorage } from './shared-storage.ts';
+import { findSharedStorage, sharedStorageStep } from './shared-storage.ts';
 
 export interface FleetPlan {
   readonly probe: HostProbeOptions;
@@ -30,26 +32,37 @@ export async function probeFleet(
       `--all-at-once would slow down a running etcd: on ${live.host}, ${members.get(live)!.evidence}. Remove --all-at-once`,
     );
   }
-  const links = await roundTrips(agents, plan, environment);
-  const storage = plan.allAtOnce && agents.length > 1 ? await findSharedStorage(agents, path, environment) : undefined;
+  const { progress } = environment;
+  const trips = agents.length > 1 ? { phase: 'timing the round trips', aboutS: 2 * agents.length } : undefined;
+  const search = plan.allAtOnce && agents.length > 1 ? sharedStorageStep(agents) : undefined;
+  const probes = (plan.allAtOnce ? ['all disks'] : agents.map(({ host }) => host)).map((name) => ({
+    phase: `probing ${name}`,
+    aboutS: usualProbeS(plan.probe),
+  }));
+  progress.plan([trips, search, ...probes].filter((step) => step !== undefined));
+  if (trips) progress.begin(trips);
+  const links = trips ? await roundTrips(agents, plan, environment) : { roundTrips: [] };
+  if (search) progress.begin(search);
+  const storage = search && (await findSharedStorage(agents, path, environment));
   const hosts = plan.allAtOnce
-    ? await Promise.all(agents.map((agent) => probeHost(agent, plan, environment, 'all disks')))
-    : await oneAfterAnother(agents, members, plan, environment);
+    ? await Promise.all(agents.map((agent) => probeHost(agent, plan, environment, probes[0]!)))
+    : await oneAfterAnother(agents, members, plan, environment, probes);
   return { hosts, ...links, sharedStorage: storage };
 }
 
 export async function probeHost(
   agent: Agent,
   { probe }: Pick<FleetPlan, 'probe'>,
-  { signal, onProgress, onPartial }: FleetEnvironment,
-  phase: string,
+  { signal, progress, onPartial }: FleetEnvironment,
+  step: Step,
 ): Promise<MeasuredHost> {
   if (signal.aborted) return { host: agent.host, error: 'interrupted before its turn' };
+  progress.begin(step);
   const stop = (): void => void agent.call('stop', {}).catch(() => undefined);
   signal.addEventListener('abort', stop);
   try {
-    const measured = await agent.call('probe', probe, (progress) =>
-      'kind' in progress ? onPartial?.(progress) : onProgress(phase, progress),
+    const measured = await agent.call('probe', probe, (soFar) =>
+      'kind' in soFar ? onPartial?.(soFar) : progress.update({ phase: step.phase, ...soFar }),
     );
     return { host: agent.host, probe: measured };
   } catch (error) {
@@ -68,14 +81,15 @@ async function oneAfterAnother(
   members: ReadonlyMap<Agent, MemberState>,
   plan: FleetPlan,
   environment: FleetEnvironment,
+  steps: readonly Step[],
 ): Promise<MeasuredHost[]> {
-  const { clock, onNotice } = environment;
+  const { clock, progress } = environment;
   const { path } = plan.probe;
   const watched = agents.filter((agent) => members.get(agent)!.health !== undefined);
   for (const agent of agents) {
     const { unreadable } = members.get(agent)!;
     if (unreadable !== undefined) {
-      onNotice(`${agent.host}: cannot watch the leader of its etcd (${unreadable})`);
+      progress.note(`${agent.host}: cannot watch the leader of its etcd (${unreadable})`);
     }
   }
   // If the host itself is gone, its etcd is too.
@@ -115,11 +129,11 @@ async function oneAfterAnother(
       return undefined;
     };
     const leaderWatch = watch();
-    const host = await probeHost(agent, plan, environment, `${agent.host} (${i + 1} of ${agents.length})`);
+    const host = await probeHost(agent, plan, environment, steps[i]!);
     watching.isOver = true;
     stopped = await leaderWatch;
     hosts.push(host);
-    if (stopped !== undefined) onNotice(`Stopped while ${agent.host} was probed: ${stopped}`);
+    if (stopped !== undefined) progress.note(`Stopped while ${agent.host} was probed: ${stopped}`);
   }
   return hosts;
 }
@@ -128,13 +142,11 @@ async function oneAfterAnother(
 async function roundTrips(
   agents: readonly Agent[],
   { peerPort }: FleetPlan,
-  { onNotice, onProgress }: FleetEnvironment,
+  { progress }: FleetEnvironment,
 ): Promise<Pick<FleetMeasurement, 'roundTrips' | 'failedLinks'>> {
-  if (agents.length < 2) return { roundTrips: [] };
-  onProgress('round trips between the hosts', { elapsedS: 0, leftS: 2 * agents.length });
   for (const agent of agents) {
     await agent.call('listen', { port: peerPort }).catch((error: unknown) => {
-      onNotice(`${agent.host}: cannot listen on port ${peerPort}: ${errorMessage(error)}`);
+      progress.note(`${agent.host}: cannot listen on port ${peerPort}: ${errorMessage(error)}`);
     });
   }
   const measured = await Promise.all(

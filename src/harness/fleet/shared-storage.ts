@@ -6,6 +6,7 @@
  */
 import { errorMessage } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
+import type { Step } from '../results/progress.ts';
 import { median } from '../results/stats/index.ts';
 import type { Agent, FleetEnvironment } from './channel.ts';
 
@@ -58,11 +59,22 @@ const MOST_TURN_MS = 4_000;
 /** A turn is long enough for this many syncs. */
 const SYNCS_PER_TURN = 12;
 
+const SEARCHING = 'searching for shared storage';
+
+function turnsOf(agents: readonly Agent[]): number {
+  return ROUNDS * (agents.length + 1);
+}
+
+/** On quick disks. One more turn finds out how long the others must be. */
+export function sharedStorageStep(agents: readonly Agent[]): Step {
+  return { phase: SEARCHING, aboutS: ((turnsOf(agents) + 1) * (LEAST_TURN_MS + SETTLE_MS)) / 1_000 };
+}
+
 /** Undefined if the search failed or was interrupted. */
 export async function findSharedStorage(
   agents: readonly Agent[],
   path: string | undefined,
-  { clock, signal, onProgress, onNotice }: FleetEnvironment,
+  { clock, signal, progress }: FleetEnvironment,
 ): Promise<[string, string][] | undefined> {
   const medians = async (turnMs: number): Promise<Record<string, number>> => {
     await pause(clock, SETTLE_MS);
@@ -77,21 +89,22 @@ export async function findSharedStorage(
     await Promise.all(agents.map((agent) => agent.call('beginTurns', { path })));
     const first = await medians(LEAST_TURN_MS);
     const turnMs = Math.min(MOST_TURN_MS, Math.max(LEAST_TURN_MS, SYNCS_PER_TURN * Math.max(...Object.values(first))));
-    const turns = ROUNDS * (agents.length + 1);
+    const turns = turnsOf(agents);
     const startMs = clock.nowMs();
-    const progress = (done: number): void =>
-      onProgress('search for shared storage', {
+    const tell = (done: number): void =>
+      progress.update({
+        phase: SEARCHING,
         elapsedS: (clock.nowMs() - startMs) / 1_000,
         leftS: ((turns - done) * (turnMs + SETTLE_MS)) / 1_000,
       });
     const rounds: Round[] = [];
     for (let i = 0; i < ROUNDS; i++) {
       if (signal.aborted) return undefined;
-      progress(i * (agents.length + 1));
+      tell(i * (agents.length + 1));
       const quietMs = await medians(turnMs);
       const busyMs: Record<string, Record<string, number>> = {};
       for (const [j, writer] of agents.entries()) {
-        progress(i * (agents.length + 1) + j + 1);
+        tell(i * (agents.length + 1) + j + 1);
         await writer.call('setHeavy', { isOn: true });
         busyMs[writer.host] = await medians(turnMs);
         await writer.call('setHeavy', { isOn: false });
@@ -103,7 +116,7 @@ export async function findSharedStorage(
       rounds,
     );
   } catch (error) {
-    onNotice(`Shared storage was not looked for: ${errorMessage(error)}`);
+    progress.note(`Shared storage was not looked for: ${errorMessage(error)}`);
     return undefined;
   } finally {
     await Promise.all(agents.map((agent) => agent.call('endTurns', {}).catch(() => undefined)));

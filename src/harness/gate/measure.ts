@@ -4,6 +4,7 @@ import type { TargetSpec } from '../cluster/index.ts';
 import { decide, dueLook, failedMetrics, gateVerdict, LOOKS, openMetrics } from '../judge/gate/decide.ts';
 import type { Decision, MetricRuling } from '../judge/gate/decide.ts';
 import { SIDES, type GateDocument, type MetricResult, type Pair, type Round } from '../results/gate.ts';
+import type { ProgressReporter } from '../results/progress.ts';
 import { isToBlame, judgeFaults } from '../judge/gate/faults.ts';
 import { isOfStage, METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
 import { decideRounds } from '../judge/gate/rounds.ts';
@@ -16,17 +17,11 @@ import { PairMeter } from './pairs.ts';
 import { RoundMeter } from './rounds.ts';
 import type { Scenario } from './scenarios.ts';
 
-export interface GateProgress {
-  readonly phase: string;
-  readonly elapsedS: number;
-  readonly totalS: number;
-}
-
 export interface GateOptions extends ExplainOptions {
   readonly mayExplain: boolean;
   /** Only the load shows which metrics a profile has. */
   readonly rulesFor: (metrics: readonly MetricName[]) => readonly Rule[];
-  readonly onProgress: (progress: GateProgress) => void;
+  readonly progress: ProgressReporter;
 }
 
 export interface GateMeasurement
@@ -94,11 +89,18 @@ class Gate {
 
   async measure(): Promise<void> {
     const { roundMeter } = this;
+    const { plan, progress } = this.options;
+    const stageS = roundMeter?.stage.budgetS ?? 0;
+    const pairs = { phase: 'measuring both sides in pairs', aboutS: plan.budgetS - stageS, mayEndEarly: true };
+    const rounds = { phase: 'measuring clusters of three members', aboutS: stageS };
+    progress.plan([...(this.scenarios.length > 0 ? [pairs] : []), ...(roundMeter ? [rounds] : [])]);
     if (this.scenarios.length > 0) {
-      await this.measurePairs();
+      progress.begin(pairs);
+      await this.measurePairs(pairs.aboutS);
       if (this.decision === undefined || this.decision.verdict === 'fail') return;
     }
     if (roundMeter === undefined) return;
+    progress.begin(rounds);
     await this.pairMeter.close();
     await this.measureRounds(roundMeter);
   }
@@ -143,7 +145,10 @@ class Gate {
     const metric = failedMetrics(results).find((one) => one.metric !== 'failoverMs')?.metric;
     if (metric === undefined) return undefined;
     const totalS = mostExplainS(metric, options.plan);
-    options.onProgress({ phase: 'profiling what failed', elapsedS: 0, totalS });
+    const step = { phase: 'profiling what failed', aboutS: totalS, mayEndEarly: true };
+    options.progress.plan([step]);
+    options.progress.begin(step);
+    options.progress.update({ phase: step.phase, elapsedS: 0, totalS });
     const timer = options.clock.after(1_000 * totalS, () => this.overdue.abort());
     try {
       if (isOfStage(metric)) return await explainRounds(metric, roundMeter!, options);
@@ -167,9 +172,8 @@ class Gate {
     }
   }
 
-  private async measurePairs(): Promise<void> {
+  private async measurePairs(budgetS: number): Promise<void> {
     const { plan, rulesFor } = this.options;
-    const budgetS = plan.budgetS - (this.roundMeter?.stage.budgetS ?? 0);
     const measure = (number: number): Promise<Pair | undefined> =>
       this.served(() => this.pairMeter.measure(this.scenarios, number, rulesFor(['failoverMs']).length > 0), budgetS);
     this.tell(`${plan.backup ? 'restoring and ' : plan.databaseBytes > 0 ? 'filling and ' : ''}warming up`);
@@ -202,7 +206,7 @@ class Gate {
   }
 
   private tell(phase: string): void {
-    this.options.onProgress({ phase, elapsedS: this.elapsedS(), totalS: this.options.plan.budgetS });
+    this.options.progress.update({ phase, elapsedS: this.elapsedS(), totalS: this.options.plan.budgetS });
   }
 
   private rules(): readonly Rule[] {

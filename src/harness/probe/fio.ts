@@ -53,6 +53,7 @@ export async function runFio(
 
 /** Six pairs are the fewest that give a 95 % interval. Each is long enough for a p99, and all stay within a minute. */
 const PAIRS = { count: 6, sliceS: 4 };
+export const FIO_PAIRS_S = 2 * PAIRS.count * PAIRS.sliceS;
 
 /**
  * Runs a recipe and fio alternately, because the load on a disk changes from minute to minute. The order changes with each pair.

@@ -8,7 +8,7 @@
  *
  * Each kind of measurement is a recipe: one file in `recipes/`.
  */
-export { compareWithFio, fioText } from './fio.ts';
+export { compareWithFio, FIO_PAIRS_S, fioText } from './fio.ts';
 export { parseFioOutput } from './fio-output.ts';
 export { hostTree, recordFacts, type LiveEtcd, type Tree } from '../host/index.ts';
 export { liveEtcdTexts, memberHealth, type MemberHealth } from './live-etcd.ts';
@@ -20,7 +20,7 @@ export { probePeer, probePeers, type PeerRtt } from './peers.ts';
 export { parseBudget, WAL_BUDGETS } from './recipes/budgets.ts';
 export { findRecipe, judgedLatency, judgedName, RECIPES, recipeView } from './recipes/index.ts';
 export type { RecipeOptions, RecipeTable } from './recipes/recipe.ts';
-export { runProbe, runProbes } from './run-probe.ts';
+export { runProbe, runProbes, usualProbeS } from './run-probe.ts';
 export { DEFAULT_PROFILE, LIVE_RATE_PER_S } from './recipes/member.ts';
 export { liveEtcdAt, type ProbeEnvironment, type ProbeOptions } from './setup.ts';
 export { modelFromProbe } from './save-model.ts';

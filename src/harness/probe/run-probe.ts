@@ -34,17 +34,16 @@ const BLOCK_BYTES = 512;
 export async function runProbes(
   paths: readonly string[],
   options: Omit<ProbeOptions, 'path'>,
-  environment: ProbeEnvironment,
+  environment: Omit<ProbeEnvironment, 'onProgress'> & {
+    readonly onProgress?: (progress: ProbeProgress, pathIndex: number) => void;
+  },
   onFailure?: (error: OperationError) => void,
 ): Promise<Probe[]> {
   for (const path of paths) probedDirectory(path);
   const probes: Probe[] = [];
-  const eachS = options.durationS ?? recipeOf(options).durationS;
   for (const [i, path] of paths.entries()) {
     if (i > 0 && environment.signal?.aborted === true) break;
-    const laterS = (paths.length - 1 - i) * eachS;
-    const onProgress = (progress: ProbeProgress): void =>
-      environment.onProgress?.({ ...progress, leftS: progress.leftS + laterS });
+    const onProgress = (progress: ProbeProgress): void => environment.onProgress?.(progress, i);
     try {
       probes.push(await runProbe({ ...options, path }, { ...environment, onProgress }));
     } catch (error) {
@@ -53,6 +52,11 @@ export async function runProbes(
     }
   }
   return probes;
+}
+
+/** About how long one probe takes. It ends sooner on a disk that has failed, and may go on near a limit. */
+export function usualProbeS(options: Pick<ProbeOptions, 'recipe' | 'durationS'>): number {
+  return options.durationS ?? recipeOf(options).durationS;
 }
 
 /**

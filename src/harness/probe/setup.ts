@@ -50,7 +50,7 @@ export interface ProbeProgress {
   /** What is being measured, such as `step 2 of 7, at 200/s`. */
   readonly phase: string;
   readonly elapsedS: number;
-  /** The most that this and the following probes still take. */
+  /** About how long this probe still takes. */
   readonly leftS: number;
   readonly p99Ms: number | undefined;
   /** A message to show once. */

@@ -11,6 +11,6 @@ export { loadLine } from './describe/run-answer.ts';
 export { probeLine } from './describe/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';
 export { renderAssessmentJUnit, renderGateJUnit } from './junit.ts';
-export { Progress, type ProgressState } from './progress.ts';
+export { showProgress, type Progress } from './progress.ts';
 export { render, renderText, type RenderOptions } from './render.ts';
 export type { Result, ResultOf } from './result.ts';

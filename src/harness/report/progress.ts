@@ -1,30 +1,16 @@
-import type { Clock } from '../../common/base/clock.ts';
+/** Shows the progress of a command: one bar on a terminal, and few plain lines in a log. */
+import stringWidth from 'string-width';
+import type { Clock, Timer } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/platform/log.ts';
+import { trackSteps, type Position, type ProgressReporter } from '../results/progress.ts';
 import { countOf, formatMs, formatRate, formatSeconds } from '../results/run/index.ts';
 import { printable } from './formats/characters.ts';
 
-interface ProgressStream {
-  write(text: string): unknown;
-  readonly isTTY?: boolean | undefined;
-  readonly columns?: number | undefined;
-}
-
-/** Unknown figures are left out. */
-export interface ProgressState {
-  /** Such as `probing /var/lib/etcd` or `kubectl-apply-storm`. */
-  readonly phase: string;
-  readonly elapsedS: number;
-  readonly totalS?: number;
-  /** The most that it still takes, if the end is not fixed. */
-  readonly leftS?: number;
-  readonly ratePerS?: number;
-  readonly p99Ms?: number;
-  readonly errors?: number;
-}
-
 interface ProgressOptions {
-  readonly stream: ProgressStream;
-  readonly clock: Clock;
+  readonly stream: { write(text: string): unknown; readonly columns?: number | undefined };
+  /** The stream can draw a line again. */
+  readonly isTerminal: boolean;
+  readonly clock: Pick<Clock, 'nowMs' | 'after'>;
   readonly color: boolean;
   /** Writes nothing. */
   readonly quiet?: boolean;
@@ -32,92 +18,99 @@ interface ProgressOptions {
   readonly log?: Logger;
 }
 
-/** The least time between two updates, on a terminal and elsewhere. */
-const REDRAW_MS = 100;
-const PLAIN_LINE_MS = 10_000;
+export interface Progress extends ProgressReporter {
+  /** Clears the bar and stops its timer, until the work tells something again. Call it before other output, and at the end. */
+  readonly hide: () => void;
+}
+
+/** The process that draws also samples the members, so it draws no more often than a second changes. */
+const REDRAW_MS = 1_000;
+const VERBOSE_MS = 10_000;
+/** The lines of a long step become rarer, but CI systems end a job that is silent for ten minutes. */
+const LINE_MS = { least: 30_000, most: 300_000 };
+const CLEAR_LINE = '\r\u001b[2K';
 const DEFAULT_COLUMNS = 80;
-const BAR_CELLS = 20;
 
-/**
- * Shows the progress of a command. On a terminal it redraws one line. Elsewhere it writes a line for each new phase and one
- * every ten seconds. Call `done` at the end, even after an error, to clear the line.
- */
-export class Progress {
-  readonly #options: ProgressOptions;
-  #lastMs = -Infinity;
-  #phase: string | undefined;
-  #drawn = false;
+export function showProgress({ stream, isTerminal, clock, color, quiet = false, log }: ProgressOptions): Progress {
+  const hasBar = isTerminal && log === undefined;
+  let shown: { readonly part: Position['part']; readonly phase: string; readonly dueMs: number } | undefined;
+  let timer: Timer | undefined;
+  let isDrawn = false;
 
-  constructor(options: ProgressOptions) {
-    this.#options = options;
-  }
+  const write = (position: Position): void => {
+    const { phase, ...figures } = position.progress;
+    if (log !== undefined) return log.info(phase, figures);
+    if (!hasBar) return void stream.write(`${textOf(position, Infinity)}\n`);
+    // A line that fills the last column would wrap, and then it could not be drawn again. A new pseudo-terminal has 0 columns.
+    const line = barLine(position, (stream.columns || DEFAULT_COLUMNS) - 1);
+    stream.write(CLEAR_LINE + (color ? `\u001b[36m${line}\u001b[39m` : line));
+    isDrawn = true;
+  };
+  const show = (): void => {
+    const position = tracker.position();
+    write(position);
+    const lineMs = Math.min(LINE_MS.most, Math.max(LINE_MS.least, (1_000 * position.partElapsedS) / 2));
+    const pauseMs = hasBar ? REDRAW_MS : log === undefined ? lineMs : VERBOSE_MS;
+    shown = { part: position.part, phase: position.progress.phase, dueMs: clock.nowMs() + pauseMs };
+    timer?.cancel();
+    timer = clock.after(pauseMs, show);
+  };
+  const tracker = trackSteps(clock, () => {
+    if (quiet) return;
+    const { part, progress } = tracker.position();
+    const isNewPhase = progress.phase !== shown?.phase && (hasBar || log !== undefined);
+    // No timer fires during work that keeps the thread busy.
+    if (part !== shown?.part || isNewPhase || clock.nowMs() >= shown.dueMs || (hasBar && !isDrawn)) show();
+  });
+  const hide = (): void => {
+    timer?.cancel();
+    if (isDrawn) stream.write(CLEAR_LINE);
+    isDrawn = false;
+  };
+  const note = (text: string): void => {
+    if (quiet) return;
+    if (log !== undefined) return log.info(text);
+    stream.write(`${isDrawn ? CLEAR_LINE : ''}${printable(text)}\n`);
+    if (isDrawn) show();
+  };
+  return { plan: tracker.plan, begin: tracker.begin, update: tracker.update, note, hide };
+}
 
-  /** Skips the state if the last one was shown a moment ago. */
-  update(state: ProgressState): void {
-    if (this.#options.quiet) return;
-    const nowMs = this.#options.clock.nowMs();
-    const changed = state.phase !== this.#phase;
-    if (!changed && nowMs - this.#lastMs < (this.#live ? REDRAW_MS : PLAIN_LINE_MS)) return;
-    this.#phase = state.phase;
-    this.#lastMs = nowMs;
-    const { log } = this.#options;
-    if (log !== undefined) {
-      const { phase, ...figures } = state;
-      log.info(phase, figures);
-    } else if (this.#live) this.#redraw(state);
-    else this.#options.stream.write(`${this.#describe(state)}\n`);
-  }
+function barLine(position: Position, columns: number): string {
+  const cells = columns >= 110 ? 20 : columns >= 70 ? 10 : 0;
+  if (position.doneShare === undefined || cells === 0) return textOf(position, columns);
+  const full = Math.floor(cells * position.doneShare);
+  return `${'█'.repeat(full)}${'░'.repeat(cells - full)} ${textOf(position, columns - cells - 1)}`;
+}
 
-  /** Writes a line that stays above the progress line. */
-  note(text: string): void {
-    if (this.#options.quiet) return;
-    this.#clear();
-    if (this.#options.log !== undefined) this.#options.log.info(text);
-    else this.#options.stream.write(`${printable(text)}\n`);
-  }
+/** `step 4 of 8 · event-flood: rise · about 45 s left · 12 s so far · 500/s`. The figures give way first, then the phase. */
+function textOf({ progress, partElapsedS, mayEndEarly }: Position, columns: number): string {
+  const { phase, step, stepCount = 1, jobLeftS, ratePerS, p99Ms, errors = 0 } = progress;
+  const [time, ...figures] = [
+    jobLeftS !== undefined && `${mayEndEarly ? 'up to' : 'about'} ${formatSeconds(Math.ceil(jobLeftS))} left`,
+    errors > 0 && countOf(errors, 'error'),
+    partElapsedS >= 1 && `${elapsedText(Math.floor(partElapsedS))} so far`,
+    ratePerS !== undefined && formatRate(ratePerS),
+    p99Ms !== undefined && `p99 ${formatMs(p99Ms)}`,
+  ].filter((text) => text !== false);
+  const number = stepCount > 1 ? `step ${step} of ${stepCount}` : undefined;
+  const lineOf = (name: string, more: readonly string[] = []): string =>
+    [number, name, time, ...more].filter(Boolean).join(' · ');
+  const name = printable(phase);
+  while (figures.length > 0 && stringWidth(lineOf(name, figures)) > columns) figures.pop();
+  const roomForName = columns - stringWidth(lineOf('…')) + 1;
+  return cut(lineOf(cut(name, roomForName), figures), columns);
+}
 
-  /** Clears the progress line. `update` may be called again later. */
-  done(): void {
-    this.#clear();
-    this.#phase = undefined;
-    this.#lastMs = -Infinity;
-  }
+/** It has seconds for an hour, so that the line is seen to move. */
+function elapsedText(elapsedS: number): string {
+  if (elapsedS < 120 || elapsedS >= 3_600 || elapsedS % 60 === 0) return formatSeconds(elapsedS);
+  return `${Math.floor(elapsedS / 60)} min ${elapsedS % 60} s`;
+}
 
-  get #live(): boolean {
-    return this.#options.stream.isTTY === true && this.#options.log === undefined;
-  }
-
-  #redraw(state: ProgressState): void {
-    const columns = this.#options.stream.columns ?? DEFAULT_COLUMNS;
-    // A line that fills the last column would wrap, and then it could not be redrawn.
-    const text = `${this.#bar(state)}${this.#describe(state)}`.slice(0, Math.max(1, columns - 1));
-    const painted = this.#options.color ? `\u001b[36m${text}\u001b[39m` : text;
-    this.#options.stream.write(`\r\u001b[2K${painted}`);
-    this.#drawn = true;
-  }
-
-  #clear(): void {
-    if (!this.#drawn) return;
-    this.#options.stream.write('\r\u001b[2K');
-    this.#drawn = false;
-  }
-
-  #bar({ elapsedS, totalS }: ProgressState): string {
-    if (totalS === undefined || totalS <= 0) return '';
-    const full = Math.round(BAR_CELLS * Math.min(1, elapsedS / totalS));
-    return `${'█'.repeat(full)}${'░'.repeat(BAR_CELLS - full)} `;
-  }
-
-  #describe({ phase, elapsedS, totalS, leftS, ratePerS, p99Ms, errors }: ProgressState): string {
-    const time = formatSeconds(Math.floor(elapsedS));
-    const parts = [
-      printable(phase),
-      totalS === undefined ? time : `${time} of ${formatSeconds(totalS)}`,
-      ...(leftS === undefined ? [] : [`at most ${formatSeconds(Math.ceil(leftS))} left`]),
-      ...(ratePerS === undefined ? [] : [formatRate(ratePerS)]),
-      ...(p99Ms === undefined ? [] : [`p99 ${formatMs(p99Ms)}`]),
-      ...(errors === undefined || errors === 0 ? [] : [countOf(errors, 'error')]),
-    ];
-    return parts.join(' · ');
-  }
+function cut(text: string, columns: number): string {
+  if (stringWidth(text) <= columns) return text;
+  const characters = Array.from(text).slice(0, Math.max(0, columns - 1));
+  while (characters.length > 0 && stringWidth(characters.join('')) >= columns) characters.pop();
+  return characters.length === 0 ? '' : `${characters.join('')}…`;
 }

@@ -11,7 +11,7 @@
  */
 export { assertActionsAllowed } from './actions.ts';
 export { calibrate } from './calibrate.ts';
-export { parseSlo, searchKnee, withObjective } from './knee.ts';
+export { lengthS, MOST_TRIALS, parseSlo, searchKnee, withObjective } from './knee.ts';
 export { loadProfile, loadWhenSet, mistakesIn, profileNames, profileText } from '../profiles/load.ts';
 export { measureRun } from './run-profile.ts';
 export { fillDatabase, withCompaction, withRoomFor } from './fill.ts';

@@ -19,7 +19,7 @@ import type { RunParts } from './summarize.ts';
 
 /** The search ends when the passing and the failing rate differ by less than this share. */
 const PRECISION = 0.1;
-const MOST_TRIALS = 14;
+export const MOST_TRIALS = 14;
 
 /** Parses an objective such as `p99<50ms`. Throws UsageError if `text` is not one. */
 export function parseSlo(text: string): Slo {
@@ -134,8 +134,8 @@ interface SearchKneeOptions extends Omit<RunProfileOptions, 'rateScale'> {
   readonly slo: Slo;
   /** Measured time per trial. `durationS` is that of the run after the search. */
   readonly trialS: number;
-  /** Gets one line after each trial. */
-  readonly onTrial: (text: string) => void;
+  /** Gets one line after each trial, and the most that the search still takes if that is known. */
+  readonly onTrial: (text: string, leftS: number | undefined) => void;
 }
 
 /** Searches the knee of a profile at a target. Rejects with OperationError if a trial cannot be judged. */
@@ -148,13 +148,14 @@ export function searchKnee({ slo, trialS, onTrial, ...options }: SearchKneeOptio
     seed,
     onTrial: (progress) => {
       const meanTrialS = (clock.nowMs() - startMs) / progress.count / 1_000;
-      onTrial(trialText(progress, meanTrialS, longerS));
+      onTrial(trialText(progress, meanTrialS, longerS), progress.mostLeft && progress.mostLeft * meanTrialS);
     },
     trial: (scale) => runTrial({ ...options, rateScale: scale, durationS: trialS }),
   });
 }
 
-function lengthS(profile: Profile, durationS: number | undefined): number {
+/** With the warm-up of the profile. */
+export function lengthS(profile: Profile, durationS: number | undefined): number {
   const fitted = fitProfile(profile, { durationS });
   return (fitted.warmup + measuredMs(fitted)) / 1_000;
 }

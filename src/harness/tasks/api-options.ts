@@ -1,5 +1,6 @@
 /** The options of the public API. Each is a flag in camelCase: `etcdmark COMMAND --help` has its meaning and default. */
-import type { ProgressState, ResultOf } from '../report/index.ts';
+import type { ResultOf } from '../report/index.ts';
+import type { JobProgress } from '../results/progress.ts';
 import type { Probe } from '../results/run/index.ts';
 import type { ASSESS_OPTIONS } from './assess.ts';
 import type { LOCAL_CLUSTER_OPTIONS } from './cluster.ts';
@@ -16,7 +17,7 @@ type Named = OneOrMore | Readonly<Record<string, string | number>>;
 /** With its unit: `30s`, `8ms`, `10/min`, `2%`. */
 type Quantity = string;
 
-export interface TaskProgress extends ProgressState {
+export interface TaskProgress extends JobProgress {
   /** A message that is worth keeping, such as a warning or the result of one step. */
   readonly note?: string;
 }

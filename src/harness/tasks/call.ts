@@ -3,7 +3,8 @@ import { nearest, UsageError } from '../../common/base/errors.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { silentLogger } from '../../common/platform/log.ts';
 import { projectText } from '../../common/platform/process.ts';
-import type { ProgressState, Result } from '../report/index.ts';
+import type { Result } from '../report/index.ts';
+import { trackSteps } from '../results/progress.ts';
 import type { TaskOptions, TaskProgress } from './api-options.ts';
 import type { TaskContext } from './context.ts';
 import { isPositional, oneOfText, type Option, type OptionTable, type Values } from './options.ts';
@@ -27,15 +28,12 @@ export async function callTask<Table extends OptionTable, Outcome>(
   // Progress comes from timers, where an error of the callback would end the process.
   const tell = (progress: TaskProgress): void =>
     void new Promise((resolve) => resolve(onProgress(progress))).catch((error) => failure.abort(error));
-  let state: ProgressState = { phase: 'starting', elapsedS: 0 };
-  const progress: TaskContext['progress'] = {
-    update: (next) => tell((state = next)),
-    note: (note) => tell({ ...state, note }),
-    done: () => {},
-  };
+  const clock = realClock();
+  const { position, ...steps } = trackSteps(clock, () => tell(position().progress));
+  const progress: TaskContext['progress'] = { ...steps, note: (note) => tell({ ...position().progress, note }) };
   const { version } = JSON.parse(projectText('package.json')) as { version: string };
   callerSignal.throwIfAborted();
-  tell(state);
+  tell(position().progress);
   try {
     return await task(args, {
       argv,
@@ -44,7 +42,7 @@ export async function callTask<Table extends OptionTable, Outcome>(
       signal,
       progress,
       env: process.env,
-      clock: realClock(),
+      clock,
       log: silentLogger,
     });
   } finally {

@@ -4,7 +4,8 @@ import { withoutSecrets } from '../../common/base/secrets.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import type { CliContext } from '../../common/platform/process.ts';
-import type { Progress, Result } from '../report/index.ts';
+import type { Result } from '../report/index.ts';
+import type { ProgressReporter } from '../results/progress.ts';
 import type { SuiteTimes } from '../results/run/index.ts';
 
 export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version' | 'signal'> {
@@ -18,7 +19,7 @@ export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version'
   /** Shortens the warm-up of started members, for tests that judge no speed. */
   readonly warmUpS?: number;
   readonly log: Logger;
-  readonly progress: Pick<Progress, 'update' | 'note' | 'done'>;
+  readonly progress: ProgressReporter;
 }
 
 /** Undefined if the signal ends a step before it has measured anything. What earlier steps have measured must not be lost then. */

@@ -12,6 +12,7 @@ import { verdictOf } from '../judge/diagnosis/cause.ts';
 import { diagnose, findCause } from '../report/wording/diagnosis/document.ts';
 import type { ClusterFacts } from '../results/diagnosis/facts.ts';
 import type { Timeline } from '../results/diagnosis/timeline.ts';
+import { progressByShare, type Step } from '../results/progress.ts';
 import type { Result } from '../report/index.ts';
 import { commandText, type TaskContext } from './context.ts';
 import { limitOption, STRICT_OPTION } from './limit-option.ts';
@@ -46,14 +47,19 @@ function limitsOf({ limits, strictCommits }: DiagnoseArguments): Thresholds {
 
 export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext): Promise<Diagnosis> {
   const { clock, signal, progress, argv, version } = context;
-  const parts = await readPast(args, context);
+  const reading = { phase: 'reading logs', aboutS: 1 };
+  const watching = { phase: 'watching', aboutS: args.durationS };
+  progress.plan([...(args.log.length > 0 ? [reading] : []), ...(args.offline ? [] : [watching])]);
+  const parts = await readPast(args, context, reading);
   if (args.offline && parts.length === 0) throw new UsageError('--offline needs --log, --metrics or --prometheus');
   let facts: ClusterFacts = { atMs: clock.wallMs(), endpoints: [] };
   if (parts.length === 0 || !(args.offline || signal.aborted)) {
     const settings = clusterSettings(args, context);
     const connection = controlOptions(settings);
-    const onSecond = ({ durationS: elapsedS }: Timeline): void =>
-      progress.update({ phase: 'watching', elapsedS, leftS: Math.max(0, args.durationS - elapsedS) });
+    const onSecond = ({ durationS: elapsedS }: Timeline): void => {
+      progress.begin(watching);
+      progress.update({ phase: watching.phase, elapsedS, leftS: Math.max(0, args.durationS - elapsedS) });
+    };
     try {
       const live = await watchCluster({ connection, durationS: args.durationS, clock, signal, onSecond });
       facts = await readFacts(live.members, connection, clock);
@@ -69,13 +75,12 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
       else parts[0] = { ...parts[0], gaps: [...(parts[0].gaps ?? []), gap] };
     }
   }
-  progress.done();
   const about = { partial: signal.aborted, command: commandText(argv), environment: environmentOf(version) };
   return diagnose(parts, facts, about, limitsOf(args));
 }
 
 /** The timelines of logs, Prometheus and saved metrics: in the order of how well they name the members. */
-async function readPast(args: DiagnoseArguments, context: TaskContext): Promise<Timeline[]> {
+async function readPast(args: DiagnoseArguments, context: TaskContext, reading: Step): Promise<Timeline[]> {
   const { log, metrics, prometheus, sinceS, untilMs } = args;
   const { clock, signal, progress } = context;
   if ((sinceS ?? untilMs) !== undefined && prometheus === undefined && log.length === 0) {
@@ -88,10 +93,11 @@ async function readPast(args: DiagnoseArguments, context: TaskContext): Promise<
   const saved = metrics.length === 0 ? undefined : await readSavedMetrics(metrics, nowMs, signal);
   const history = await historyOf(args, context, DEFAULT_SINCE_S);
   const period = { fromMs: (untilMs ?? nowMs) - (sinceS ?? Infinity) * 1_000, toMs: untilMs ?? Infinity };
+  const startMs = clock.nowMs();
   const onProgress = (readShare: number): void => {
-    const elapsedS = (clock.wallMs() - nowMs) / 1_000;
-    const isKnown = elapsedS >= 1 && readShare > 0 && readShare <= 1;
-    progress.update({ phase: 'reading logs', elapsedS, ...(isKnown && { totalS: Math.ceil(elapsedS / readShare) }) });
+    // Not before the first bytes: the program that writes to the pipe may ask for a password.
+    progress.begin(reading);
+    progress.update(progressByShare(reading.phase, (clock.nowMs() - startMs) / 1_000, readShare));
   };
   // A log is empty after each rotation, and the running cluster can still answer.
   const onEmpty = args.offline
@@ -124,7 +130,6 @@ export async function watchCauses(
     last = answer.cause;
     const at = new Date(clock.wallMs()).toISOString();
     const verdict = verdictOf(answer.cause);
-    progress.done();
     onChange({ schemaVersion: 1, kind: 'diagnosis', at, verdict, ...answer });
   };
   await watchCluster({ connection, durationS: Infinity, keepS: windowS, clock, signal, onSecond });

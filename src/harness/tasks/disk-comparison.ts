@@ -8,6 +8,7 @@ import { type TaskContext, unlessInterrupted } from './context.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
 import { forTarget, measureCeiling, measureLoad } from './load-options.ts';
+import { CALIBRATION, inOrder, loadSteps } from './load-steps.ts';
 import { describedRun } from './plan-cluster.ts';
 import { candidateOf } from './plan.ts';
 import { loadOf, type RunArguments } from './run.ts';
@@ -36,13 +37,14 @@ async function compare(
   const facts = await peerFacts(args, context);
   const specs = models.map((diskModel) => ({ ...spec, diskModel }));
   for (const each of specs) await checkLoad([profile], each, args);
+  const steps = models.map((model) => loadSteps(model, profile, spec, args));
+  progress.plan([CALIBRATION, ...steps.flatMap((own) => inOrder(own))]);
   const ceilingPerS = await measureCeiling([profile], args, context);
   const disks: DiskResult[] = [];
   for (const [i, each] of specs.entries()) {
     if (signal.aborted) break;
-    progress.update({ phase: `disk ${i + 1} of ${models.length}, ${each.diskModel}: starting members`, elapsedS: 0 });
-    const measuring = measureLoad({ profile, spec: each, ceilingPerS, facts, prefix: args.prefix }, args, context);
-    const run = await unlessInterrupted(measuring, signal);
+    const load = { profile, spec: each, steps: steps[i]!, ceilingPerS, facts, prefix: args.prefix };
+    const run = await unlessInterrupted(measureLoad(load, args, context), signal);
     if (run !== undefined) disks.push(diskResult(each.diskModel, run));
   }
   if (disks.length === 0) signal.throwIfAborted();

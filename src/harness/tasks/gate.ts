@@ -31,6 +31,7 @@ import { sum } from '../results/stats/index.ts';
 import { assertEndpointsSafe, generatorsFor, preloadedBytes, withRoomFor } from '../runner/index.ts';
 import { storeProfiles } from '../store/profiles.ts';
 import { dryRun } from '../workload/index.ts';
+import { asRepetition } from '../results/progress.ts';
 import { commandText, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from './live-etcd.ts';
@@ -159,9 +160,8 @@ async function gateOf(
     clock,
     random: seededRandom(args.seed),
     signal,
-    onProgress: (state) => progress.update(state),
+    progress,
   });
-  progress.done();
   const stored = explained && (await storeProfiles(explained, args.output, startedAt));
   const sideOf = (side: Side): GateDocument[Side] => {
     const spec = parsed[SIDES.indexOf(side)]!;
@@ -243,7 +243,7 @@ export async function selfTest(
   while (documents.length < gates && !signal.aborted) {
     const document = await gateTask(
       { ...args, candidate: args.baseline, seed: args.seed + documents.length, explain: false },
-      context,
+      { ...context, progress: asRepetition(progress, 'gate', documents.length, gates) },
     );
     documents.push(document);
     const failed = document.results.filter(({ verdict, action }) => verdict === 'fail' && action === 'fail');

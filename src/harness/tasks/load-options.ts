@@ -16,6 +16,7 @@ import { environmentOf } from '../host/environment.ts';
 import { hostTree, volumeFacts } from '../host/index.ts';
 import { advised } from '../report/wording/run/result.ts';
 import { volumeOf } from '../probe/index.ts';
+import { progressByShare } from '../results/progress.ts';
 import {
   clusterField,
   fullVolumeText,
@@ -48,6 +49,7 @@ import { commandText, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { STRICT_OPTION } from './limit-option.ts';
 import { LIVE_ETCD_OPTION } from './live-etcd.ts';
+import { CALIBRATION, type LoadSteps } from './load-steps.ts';
 import { besideNeighbour, NEIGHBOUR_OPTIONS, neighbourFlags } from './neighbour.ts';
 import {
   oneOf,
@@ -186,19 +188,18 @@ async function fill(target: Target, sizeBytes: number, { clock, signal, progress
   if (sizeBytes === 0 || target.snapshot !== undefined) return;
   const startMs = clock.nowMs();
   const elapsedS = (): number => (clock.nowMs() - startMs) / 1_000;
-  const onProgress = (share: number): void =>
-    progress.update({ phase: 'filling the database', elapsedS: elapsedS(), totalS: Math.ceil(elapsedS() / share) });
+  const onProgress = (share: number): void => progress.update(progressByShare('filling the database', elapsedS(), share));
   await fillDatabase(target, { sizeBytes, prefix: '/etcdmark/content', clock, signal, onProgress });
   log.info('filled the database', { sizeBytes, tookS: elapsedS() });
 }
 
-/** Measures how many requests per second the generators of each of these loads can at least send from this machine. */
+/** Measures how many requests per second the generators of each of these loads can at least send from this machine. Plan CALIBRATION for it. */
 export async function measureCeiling(
   profiles: readonly Profile[],
   args: LoadArguments,
   { clock, progress, log }: TaskContext,
 ): Promise<number> {
-  progress.update({ phase: 'calibrating the load generator', elapsedS: 0 });
+  progress.begin(CALIBRATION);
   const workers = args.generators ?? Math.min(...profiles.map((one) => generatorsFor([fitProfile(one, args)])));
   const { ceilingPerS, cpuUsPerOp } = await calibrate({ client: args.client, clock, workers });
   log.info('calibrated the load generator', { ceilingPerS, cpuUsPerOp });
@@ -207,6 +208,8 @@ export async function measureCeiling(
 
 interface Load extends Pick<RunProfileOptions, 'profile' | 'ceilingPerS' | 'prefix' | 'remote'> {
   readonly spec: TargetSpec;
+  /** They are in the plan of the progress. */
+  readonly steps: LoadSteps;
   readonly facts: Facts;
   readonly disk?: Probe | undefined;
   /** If an earlier load on the same backup and disk has timed it. */
@@ -217,6 +220,7 @@ interface Load extends Pick<RunProfileOptions, 'profile' | 'ceilingPerS' | 'pref
 /** The CPU suite runs while no member that was started here does, so that a wasteful etcd cannot pass for a slow machine. */
 export async function measureLoad(load: Load, args: LoadArguments, context: TaskContext): Promise<Run> {
   const { timeCpu = timeCpuSuite, signal } = context;
+  context.progress.begin(load.steps.start);
   const before = timeCpu();
   const run = await loadNewTarget(load, args, context);
   if (signal.aborted) return run;
@@ -226,7 +230,7 @@ export async function measureLoad(load: Load, args: LoadArguments, context: Task
 
 /** Each load gets a new cluster, so that keys, history and leader of the last one do not affect it. */
 async function loadNewTarget(
-  { spec, facts, disk, findKnee, upkeep: known, ...load }: Load,
+  { spec, steps, facts, disk, findKnee, upkeep: known, ...load }: Load,
   args: LoadArguments,
   context: TaskContext,
 ): Promise<Run> {
@@ -247,10 +251,9 @@ async function loadNewTarget(
     rateScale: args.rateScale,
     allowKubernetes: args.allowKubernetes,
     allowCompaction: isStartedHere || args.allowCompaction,
-    onProgress: ({ phase, elapsedS, totalS, completed, errors }) =>
-      progress.update({ phase: `${load.profile.name}: ${phase}`, elapsedS, totalS, ratePerS: completed, errors }),
   };
   try {
+    if (steps.fill) progress.begin(steps.fill);
     await fill(target, databaseBytes, context);
     const knee = await findKnee?.({ ...options, target });
     // The search has compacted the history.
@@ -258,8 +261,13 @@ async function loadNewTarget(
       if (upkeep !== undefined) target = await target.stop().then(start);
       await fill(target, databaseBytes, context);
     }
+    progress.begin(steps.load);
     const run = await measureRun({
       ...options,
+      onProgress: ({ phase, elapsedS, totalS, completed: ratePerS, errors }) => {
+        const leftS = totalS - elapsedS;
+        progress.update({ phase: `${steps.name}: ${phase}`, elapsedS, totalS, leftS, ratePerS, errors });
+      },
       target,
       profile: withCompaction(load.profile, databaseBytes),
       facts: { ...facts, ...(args.strictCommits && { isStrict: true }) },
@@ -283,7 +291,6 @@ async function loadNewTarget(
   } catch (error) {
     throw (error instanceof OperationError ? fullVolume(target) : undefined) ?? error;
   } finally {
-    progress.done();
     await target.stop();
   }
 }

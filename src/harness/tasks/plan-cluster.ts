@@ -3,6 +3,7 @@ import { errorMessage, OperationError, UsageError } from '../../common/base/erro
 import { COUNT, parseQuantity } from '../../common/base/units.ts';
 import type { DiskModel } from '../../common/disk-models/index.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
+import { filePassS } from '../backup/pace.ts';
 import { withUnpacked } from '../backup/unpack.ts';
 import {
   ADVISED_RETENTION,
@@ -32,6 +33,7 @@ import type { LoadObjects, Run, StatedCluster } from '../results/run/index.ts';
 import { loadProfile, profileNames } from '../runner/index.ts';
 import { loadRun } from '../store/read-result.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
+import { progressByShare } from '../results/progress.ts';
 import type { TaskContext } from './context.ts';
 import { givenFlags } from './options.ts';
 import { PLAN_OPTIONS, type PlanArguments } from './plan-options.ts';
@@ -169,9 +171,20 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
   const { apiserver, snapshot, context, compactionInterval: compactEveryS } = args;
   if (apiserver !== undefined) return observeApiserver(apiserver, clock.wallMs(), { context, signal });
   if (snapshot !== undefined) {
-    return withUnpacked(snapshot, (path) => observeFile(path, connectionSettings(args, {}).keyPrefix, compactEveryS), {
-      signal,
-    }).catch((error: unknown) => {
+    const phase = 'reading the backup';
+    progress.update({ phase, elapsedS: 0, leftS: filePassS(snapshot) });
+    const read = (path: string): Observed => {
+      const startMs = clock.nowMs();
+      const onRead = (share: number): void =>
+        progress.update(progressByShare(phase, (clock.nowMs() - startMs) / 1_000, share));
+      const file = nodeDisk().open(path, 'read');
+      try {
+        return observeBackup(file, connectionSettings(args, {}).keyPrefix, compactEveryS, onRead);
+      } finally {
+        file.close();
+      }
+    };
+    return withUnpacked(snapshot, read, { signal }).catch((error: unknown) => {
       signal.throwIfAborted();
       throw new OperationError(`--snapshot ${snapshot}: ${errorMessage(error)}`);
     });
@@ -191,16 +204,7 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
       members: members.length,
       version,
     };
-  }).finally(() => progress.done());
-}
-
-function observeFile(path: string, keyPrefix: string | undefined, compactEveryS: number | undefined): Observed {
-  const file = nodeDisk().open(path, 'read');
-  try {
-    return observeBackup(file, keyPrefix, compactEveryS);
-  } finally {
-    file.close();
-  }
+  });
 }
 
 /** What a run shows about its disk and about the highest rate of its profile. */

@@ -8,6 +8,7 @@ import {
   compareWithFio,
   DEFAULT_PROFILE,
   findRecipe,
+  FIO_PAIRS_S,
   NEIGHBOURS,
   parseBudget,
   parseRecordSizes,
@@ -15,6 +16,7 @@ import {
   probePeers,
   RECIPES,
   runProbes,
+  usualProbeS,
   WAL_BUDGETS,
   type RecipeOptions,
 } from '../probe/index.ts';
@@ -191,8 +193,13 @@ async function measure(
   const { clock, signal, progress } = context;
   const { recipe, budget, durationS, ratePerS, projectedRatePerS, recordSizes, liveEtcdAtRisk } = args;
   const neighbours = args.neighbours.length === 0 ? undefined : args.neighbours;
+  const paths = probedPaths(args);
+  const aboutS = usualProbeS(definedOf({ recipe, durationS }));
+  const steps = paths.map((path) => ({ phase: `probing ${path}`, aboutS }));
+  const fioSteps = args.withFio ? paths.map(() => ({ phase: 'comparing with fio', aboutS: FIO_PAIRS_S })) : [];
+  progress.plan([...steps, ...fioSteps]);
   const probes = await runProbes(
-    probedPaths(args),
+    paths,
     definedOf({
       recipe,
       ...describedLoad(args, context),
@@ -215,7 +222,8 @@ async function measure(
       random: seededRandom(args.seed),
       signal,
       onPartial,
-      onProgress: ({ path, phase, elapsedS, leftS, p99Ms, notice }) => {
+      onProgress: ({ path, phase, elapsedS, leftS, p99Ms, notice }, pathIndex) => {
+        progress.begin(steps[pathIndex]!);
         if (notice !== undefined) progress.note(notice);
         else progress.update({ phase: `${path}: ${phase}`, elapsedS, leftS, ...definedOf({ p99Ms }) });
       },
@@ -224,7 +232,8 @@ async function measure(
   );
   if (!args.withFio) return probes;
   const withFio: Probe[] = [];
-  for (const probe of probes) {
+  for (const [i, probe] of probes.entries()) {
+    progress.begin(fioSteps[i]!);
     const options = { path: probe.path, recipe, liveEtcdAtRisk, ...definedOf({ ratePerS }) };
     const fio = await compareWithFio(options, { clock, signal, random: seededRandom(args.seed) }, (pair) =>
       progress.update({

@@ -96,7 +96,7 @@ export async function historyOf(
   const toMs = Math.min(untilMs, clock.wallMs());
   const period: Period = { fromMs: Math.max(0, toMs - sinceS * 1_000), toMs };
   progress.update({ phase: `reading ${server.url}`, elapsedS: 0 });
-  return readHistory(server, selector, period).finally(() => progress.done());
+  return readHistory(server, selector, period);
 }
 
 function headersOf(args: PrometheusArguments, url: URL): Record<string, string> {

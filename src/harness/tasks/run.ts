@@ -1,14 +1,17 @@
 /** Drives one workload profile against a target. */
+import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { generatorsOn, startGeneratorPods, type StartedAgents } from '../fleet/index.ts';
-import type { Run } from '../results/run/index.ts';
-import { assertActionsAllowed, parseSlo, searchKnee, withObjective, type RunProfileOptions } from '../runner/index.ts';
+import type { Step } from '../results/progress.ts';
+import type { Knee, Run } from '../results/run/index.ts';
+import { assertActionsAllowed, lengthS, MOST_TRIALS, parseSlo, searchKnee, withObjective, type RunProfileOptions } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
 import { forTarget, LOAD_OPTIONS, measureCeiling, measureLoad, type LoadArguments } from './load-options.ts';
+import { AROUND_LOAD_S, CALIBRATION, inOrder, loadSteps } from './load-steps.ts';
 import { grouped, option, text, toggle, type Kind } from './options.ts';
 import { assertPlace, EXECUTABLE_OPTION, KUBERNETES_OPTIONS, kubernetesOptions, startOnHosts } from './remote-hosts.ts';
 import { withSnapshot } from './started-members.ts';
@@ -97,23 +100,42 @@ async function runLoad(
   const { clock, progress } = context;
   const facts = await peerFacts(args, context);
   await checkLoad([profile], spec, args);
-  const search = {
-    slo: args.slo ?? parseSlo(DEFAULT_SLO),
-    trialS: args.durationS ?? KNEE_TRIAL_S,
-    onTrial: (text: string) => progress.note(text),
-  };
-  const findKnee = args.findKnee ? (options: RunProfileOptions) => searchKnee({ ...options, ...search }) : undefined;
+  const search = args.findKnee ? kneeSearch(profile, args, context) : undefined;
+  const steps = loadSteps(profile.name, profile, spec, args);
+  progress.plan([...(isRemote ? [] : [CALIBRATION]), ...inOrder(steps, search?.step)]);
   const agents = isRemote ? await startGeneratorHosts(args, context) : undefined;
   try {
     const remote = agents && (await generatorsOn(agents.agents, args.generators ?? agents.agents.length, clock));
     const ceilingPerS = isRemote ? undefined : await measureCeiling([profile], args, context);
-    const phase = spec.kind === 'endpoints' ? 'connecting' : `starting members: ${spec.members}`;
-    progress.update({ phase, elapsedS: 0 });
-    const load = { profile, spec, ceilingPerS, facts, prefix: args.prefix, remote, findKnee };
+    const load = { profile, spec, steps, ceilingPerS, facts, prefix: args.prefix, remote, findKnee: search?.find };
     return await measureLoad(load, args, context);
   } finally {
     await agents?.close();
   }
+}
+
+function kneeSearch(
+  profile: Profile,
+  { slo = parseSlo(DEFAULT_SLO), durationS: trialS = KNEE_TRIAL_S }: RunArguments,
+  { progress }: TaskContext,
+): { step: Step; find: (options: RunProfileOptions) => Promise<Knee> } {
+  const aboutS = MOST_TRIALS * (lengthS(profile, trialS) + AROUND_LOAD_S);
+  const step = { phase: 'searching for the highest rate', aboutS, mayEndEarly: true };
+  const find = (options: RunProfileOptions): Promise<Knee> => {
+    progress.begin(step);
+    return searchKnee({
+      ...options,
+      slo,
+      trialS,
+      onProgress: ({ elapsedS, totalS, completed, errors }) =>
+        progress.update({ phase: step.phase, elapsedS, totalS, ratePerS: completed, errors }),
+      onTrial: (text, leftS) => {
+        progress.update({ phase: step.phase, elapsedS: 0, ...definedOf({ leftS }) });
+        progress.note(text);
+      },
+    });
+  };
+  return { step, find };
 }
 
 /** Throws OperationError unless every host or pod can send load. */

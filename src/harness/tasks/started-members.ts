@@ -1,6 +1,7 @@
 /** What --snapshot, --tls and --link-rtt-ms need from the other options. The same for `run`, `assess` and `gate`. */
 import { UsageError } from '../../common/base/errors.ts';
 import { assertRestorable, withBackup, type Backup } from '../backup/for-load.ts';
+import { filePassS } from '../backup/pace.ts';
 import { settingsOf, type StartedSpec } from '../cluster/index.ts';
 import { formatMs } from '../results/run/index.ts';
 import type { TaskContext } from './context.ts';
@@ -42,7 +43,7 @@ export function withSnapshot<Arguments extends MemberArguments, Outcome>(
   use: (args: Arguments & WithBackup) => Promise<Outcome>,
 ): Promise<Outcome> {
   if (args.snapshot === undefined) return use(args);
-  progress.update({ phase: 'checking the backup', elapsedS: 0 });
+  progress.update({ phase: 'checking the backup', elapsedS: 0, leftS: filePassS(args.snapshot) });
   return withBackup(args.snapshot, { signal, dataRoot }, (backup) =>
     use({ ...args, backup, databaseBytes: backup.bytes }),
   );

@@ -39,8 +39,16 @@ export async function verifyTimeouts(
       writeFileSync(diskModel, serializeModel(modelFromProbe(run.disk, 'measured-disk')));
     }
     const tried: TriedTimeouts[] = [];
-    for (const timeouts of isKept ? [present] : [present, proposed]) {
-      progress.update({ phase: `trying a heartbeat of ${timeouts.heartbeatMs} ms`, elapsedS: 0 });
+    const trials = (isKept ? [present] : [present, proposed]).map((timeouts) => ({
+      timeouts,
+      phase: `trying a heartbeat of ${timeouts.heartbeatMs} ms`,
+      // One election starts the cluster, and one replaces its leader.
+      aboutS: WATCH_S + (3 * timeouts.electionMs) / 1_000,
+    }));
+    progress.plan(trials);
+    for (const trial of trials) {
+      const { timeouts } = trial;
+      progress.begin(trial);
       const jitterMs = Math.max(0, (rtt.p99Ms ?? rtt.meanMs) - rtt.meanMs);
       tried.push(
         await tryTimeouts(timeouts, { rttMs: rtt.meanMs, jitterMs, diskModel, watchS: WATCH_S, clock, signal }),
@@ -48,7 +56,6 @@ export async function verifyTimeouts(
     }
     return tried;
   } finally {
-    progress.done();
     folder.remove();
   }
 }

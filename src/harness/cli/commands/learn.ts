@@ -17,6 +17,8 @@ import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/target-options.ts'
 import { writes } from '../outputs.ts';
 
 const METRICS_TIMEOUT_MS = 10_000;
+/** Assumed, for the time left. */
+const COUNTING_S = 5;
 
 export const learnCommand = defineCommand({
   name: 'learn',
@@ -58,7 +60,10 @@ export const learnCommand = defineCommand({
       return counts?.reduce((sum, count) => sum + count, 0);
     };
     return withControl(connection, async (control) => {
-      progress.update({ phase: 'counting objects', elapsedS: 0 });
+      const counting = { phase: 'counting objects', aboutS: COUNTING_S };
+      const watching = { phase: 'watching', aboutS: durationS };
+      progress.plan([counting, watching]);
+      progress.begin(counting);
       const profile = await learnProfile({
         control,
         clock,
@@ -76,14 +81,13 @@ export const learnCommand = defineCommand({
               `${cost}, more than --max-mib-per-s ${maxRate} allows: raise it, or learn at a quiet time`,
             );
           }
-          progress.done();
           stderr.write(`${cost}.\n`);
+          progress.begin(watching);
         },
         onWarning: (warning) => progress.note(warning),
         onSecond: (elapsedS) =>
-          progress.update({ phase: 'watching', elapsedS, leftS: Math.max(0, durationS - elapsedS) }),
+          progress.update({ phase: watching.phase, elapsedS, leftS: Math.max(0, durationS - elapsedS) }),
       });
-      progress.done();
       parseProfile(profile, output);
       const head = `# Learned by etcdmark ${context.version}. It has kinds, numbers, lengths and rates, but no key, name or value.\n`;
       await context.save('--output', output, head + stringify(profile));

@@ -1,0 +1,52 @@
+/** The steps of a load, with about how long each takes. The times are assumed, from runs on two CPUs. */
+import { backupPassS } from '../backup/pace.ts';
+import type { TargetSpec } from '../cluster/index.ts';
+import type { Step } from '../results/progress.ts';
+import { countOf } from '../results/run/index.ts';
+import { lengthS } from '../runner/index.ts';
+import type { Profile } from '../workload/index.ts';
+import type { WithBackup } from './started-members.ts';
+
+export const CALIBRATION: Step = { phase: 'calibrating the load generator', aboutS: 4 };
+
+/** With the warm-up. */
+const START_S = 7;
+/** The generators start before a load, and the audit follows it. */
+export const AROUND_LOAD_S = 2;
+const FILL_BYTES_PER_S = 20 * 1024 ** 2;
+
+export interface LoadSteps {
+  readonly name: string;
+  readonly start: Step;
+  readonly fill: Step | undefined;
+  readonly load: Step;
+}
+
+interface LoadSize extends WithBackup {
+  readonly durationS: number | undefined;
+  readonly databaseBytes: number | undefined;
+}
+
+/** `name` tells this load from the others of the job. */
+export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size: LoadSize): LoadSteps {
+  const { durationS, databaseBytes = 0, backup } = size;
+  const members = spec.kind === 'endpoints' ? 0 : spec.members;
+  const startS = START_S + (backup === undefined ? 0 : members * backupPassS(backup.bytes));
+  return {
+    name,
+    start:
+      members === 0
+        ? { phase: `${name}: connecting`, aboutS: 1 }
+        : { phase: `${name}: starting ${countOf(members, 'member')}`, aboutS: startS },
+    fill:
+      databaseBytes > 0 && backup === undefined
+        ? { phase: 'filling the database', aboutS: databaseBytes / FILL_BYTES_PER_S }
+        : undefined,
+    load: { phase: `${name}: sending the load`, aboutS: lengthS(profile, durationS) + AROUND_LOAD_S },
+  };
+}
+
+/** `search`: for the highest rate. */
+export function inOrder({ start, fill, load }: LoadSteps, search?: Step): Step[] {
+  return [start, fill, search, load].filter((step) => step !== undefined);
+}
