@@ -62,8 +62,7 @@ async function isFound(paths) {
     const environment = {
       clock,
       signal: new AbortController().signal,
-      onProgress: () => undefined,
-      onNotice: (text) => console.log(text),
+      progress: { update: () => undefined, note: (text) => console.log(text) },
     };
     return (await findSharedStorage(agents, '', environment))?.length === 1;
   } finally {

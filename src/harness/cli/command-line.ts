@@ -17,18 +17,16 @@ export function newYargs(): Argv {
   });
 }
 
-/** Reads the arguments of one command. `command` is its name, for errors. Throws UsageError for the first mistake. */
-export function parseOptions<Table extends OptionTable>(
+/** Reads what was typed for the options of this table. Throws UsageError for the first wrong value. */
+export function valuesOf<Table extends OptionTable>(
   table: Table,
-  argv: readonly string[],
-  command: string,
+  texts: ReadonlyMap<Option, readonly string[]>,
 ): Values<Table> {
-  const texts = typedTexts(table, argv, command);
   const values = Object.entries(table).map(([name, one]) => [name, one.read(texts.get(one)!)]);
   return Object.fromEntries(values) as Values<Table>;
 }
 
-/** What was typed for each flag and each positional argument. */
+/** What was typed for each flag and each positional argument. `command` is for errors. Throws UsageError for the first mistake. */
 export function typedTexts(table: OptionTable, argv: readonly string[], command: string): Map<Option, string[]> {
   const { texts, positionals } = parseWords(table, argv, command);
   for (const [one, typed] of texts) {

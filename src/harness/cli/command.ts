@@ -1,20 +1,20 @@
 /** What a command is, and what it gets besides the values of its options. */
 import { UsageError } from '../../common/base/errors.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
-import { realClock } from '../../common/platform/clock.ts';
+import { backgroundTimers, realClock } from '../../common/platform/clock.ts';
 import { jsonLogger, silentLogger, type Logger } from '../../common/platform/log.ts';
 import { EXIT, type CliContext } from '../../common/platform/process.ts';
 import { userFileReads } from '../../common/platform/user-file.ts';
-import { Progress, type TextOptions } from '../report/index.ts';
+import { showProgress, type Progress, type TextOptions } from '../report/index.ts';
 import type { Verdict } from '../results/run/index.ts';
 import { writeNewFile } from '../store/new-file.ts';
 import { commandText, type TaskContext } from '../tasks/context.ts';
-import { grouped, toggle, type OptionTable, type Values } from '../tasks/options.ts';
-import { parseOptions, typedTexts } from './command-line.ts';
+import { grouped, isPositional, toggle, type OptionTable, type Values } from '../tasks/options.ts';
+import { typedTexts, valuesOf } from './command-line.ts';
 import { assertNoInput, inputsOf, type Input } from './inputs.ts';
 import { prepareOutputs, withForce } from './outputs.ts';
 import { SETTINGS_FILE } from './settings.ts';
-import { unusedTexts } from './unused.ts';
+import { foreignTexts, unusedTexts } from './unused.ts';
 
 /** One command of `etcdmark`. Make it with `defineCommand` and list it in program.ts. */
 export interface Command {
@@ -26,11 +26,25 @@ export interface Command {
   readonly options: OptionTable;
   /** The flags that `--help` lists first. */
   readonly common?: readonly string[];
-  /** `argv` is what follows the command's name. Resolves to the exit code. */
-  readonly run: (argv: readonly string[], context: CliContext & Pick<TaskContext, 'presetFlags'>) => Promise<number>;
+  /** Make a command that has them with `defineGroup`. */
+  readonly subcommands?: readonly Command[];
+  /** `argv` is what follows the command's name. `tolerated`: the options of its group. Resolves to the exit code. */
+  readonly run: (
+    argv: readonly string[],
+    context: CliContext & Pick<TaskContext, 'presetFlags'>,
+    tolerated?: OptionTable,
+  ) => Promise<number>;
 }
 
-export interface CommandContext extends CliContext, TaskContext {
+/** Each write clears the bar of progress first. */
+interface Output {
+  readonly write: (text: string) => void;
+  readonly isTTY: boolean;
+}
+
+export interface CommandContext extends Omit<CliContext, 'stdout' | 'stderr'>, TaskContext {
+  readonly stdout: Output;
+  readonly stderr: Output;
   /** Writes to stderr with --verbose, else nothing. */
   readonly log: Logger;
   /** On stderr. It is cleared when the command ends. */
@@ -60,10 +74,13 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
   return {
     ...definition,
     options,
-    run: async (argv, context) => {
+    run: async (argv, context, tolerated = {}) => {
       const table = { ...options, ...GLOBAL_OPTIONS };
-      const args = parseOptions(table, argv, name);
-      const texts = typedTexts(table, argv, name);
+      const typed = typedTexts({ ...tolerated, ...table }, argv, name);
+      const args = valuesOf(table, typed);
+      const others = Object.entries(tolerated).flatMap(([key, one]) => (key in table || isPositional(one) ? [] : one));
+      const texts = new Map([...typed].filter(([one]) => Object.values(table).includes(one)));
+      const foreign = new Map([...typed].filter(([one]) => others.includes(one)));
       const inputs = [{ path: SETTINGS_FILE }, ...inputsOf(texts, context.env)];
       await prepareOutputs(options, args, inputs);
       // Some inputs show only when they are read, such as the key that a kubeconfig names.
@@ -71,7 +88,7 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
       userFileReads.subscribe(onRead);
       const commandContext = contextOf(name, args, context, inputs);
       commandContext.log.info('command started', { command: commandText(context.argv), version: context.version });
-      let unused = unusedTexts(name, texts, context.presetFlags);
+      let unused = [...foreignTexts(name, foreign, context.presetFlags), ...unusedTexts(name, texts, context.presetFlags)];
       try {
         const exitCode = await run(args, commandContext);
         commandContext.log.info('command finished', { exitCode });
@@ -81,7 +98,7 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
         throw error;
       } finally {
         userFileReads.unsubscribe(onRead);
-        commandContext.progress.done();
+        commandContext.progress.hide();
         for (const text of unused) context.stderr.write(`etcdmark: ${text}\n`);
       }
     },
@@ -102,18 +119,30 @@ function contextOf(
   // https://no-color.org
   const color = args.color && (env['NO_COLOR'] ?? '') === '' && stdout.isTTY === true;
   const write = (line: string): void => void stderr.write(withoutSecrets(line));
-  const log = args.verbose ? jsonLogger({ level: 'debug', caller: `etcdmark/${name}`, clock, write }) : silentLogger;
+  const caller = `etcdmark/${name.split(' ')[0]}`;
+  const log = args.verbose ? jsonLogger({ level: 'debug', caller, clock, write }) : silentLogger;
+  const progress = showProgress({
+    stream: stderr,
+    isTerminal: stderr.isTTY === true && env['TERM'] !== 'dumb',
+    clock: { ...clock, ...backgroundTimers },
+    color,
+    quiet: args.quiet,
+    ...(args.verbose ? { log } : {}),
+  });
+  const outputTo = (stream: CliContext['stdout']): Output => ({
+    isTTY: stream.isTTY === true,
+    write: (text) => {
+      progress.hide();
+      stream.write(text);
+    },
+  });
   return {
     ...context,
     clock,
     log,
-    progress: new Progress({
-      stream: stderr,
-      clock,
-      color,
-      quiet: args.quiet,
-      ...(args.verbose ? { log } : {}),
-    }),
+    progress,
+    stdout: outputTo(stdout),
+    stderr: outputTo(stderr),
     save: async (flag, path, text) => {
       assertNoInput(flag, path, inputs);
       await writeNewFile(flag, path, text, 'force' in args && args.force === true);

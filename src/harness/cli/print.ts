@@ -1,9 +1,17 @@
 /** How commands hand a result to the user. */
+import { dirname, join, relative } from 'node:path';
 import { answered, render, type Format, type RenderOptions, type Result } from '../report/index.ts';
+import { runDirectoriesIn } from '../store/read-result.ts';
 import { toggle } from '../tasks/options.ts';
 import { jsonText, type CommandContext } from './command.ts';
+import { outputFile } from './outputs.ts';
 
 export const DETAILS_OPTION = toggle('--details', 'Show everything, not only the answer and its checks');
+
+export const REPORT_OPTION = outputFile('--report', 'Write the result to this new file as an HTML page');
+
+/** For commands that had no --report in a release. They must not take the file that a shared setting names for the others. */
+export const OWN_REPORT_OPTION = { ...REPORT_OPTION, isUnshared: true };
 
 /** Without --details, a terminal gets the summary. */
 export function extentOf({ details }: { readonly details: boolean }): RenderOptions {
@@ -14,11 +22,30 @@ export function extentOf({ details }: { readonly details: boolean }): RenderOpti
 export async function print(
   result: Result,
   { json }: { readonly json: boolean },
-  { stdout, progress, textOptions }: CommandContext,
+  { stdout, textOptions }: CommandContext,
   options: RenderOptions = {},
 ): Promise<void> {
-  progress.done();
   stdout.write(json ? jsonText(answered(result)) : await render(result, 'text', { ...textOptions, ...options }));
+}
+
+/** Writes the page of --report, if that is given. `directory` holds the runs of an assessment, to which the page links. */
+export async function savePage(
+  result: Result,
+  { report }: { readonly report: string | undefined },
+  { save, progress }: CommandContext,
+  directory?: string,
+): Promise<void> {
+  if (report === undefined) return;
+  const links = await linksToRuns(result, directory, report);
+  await save('--report', report, await render(result, 'html', { links }));
+  progress.note(`wrote ${report}`);
+}
+
+/** The addresses of the pages in the directory of an assessment, as seen from the file `page`. */
+export async function linksToRuns({ kind }: Result, directory: string | undefined, page: string): Promise<string[]> {
+  const runs = kind === 'assessment' && directory !== undefined ? await runDirectoriesIn(directory) : [];
+  const paths = runs.map((one) => relative(dirname(page), join(one, 'report.html')));
+  return paths.map((path) => path.split('/').map(encodeURIComponent).join('/'));
 }
 
 /** In this format, to stdout or to the new file of --output. */

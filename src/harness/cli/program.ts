@@ -24,6 +24,7 @@ import { profilesCommand } from './commands/profiles.ts';
 import { reportCommand } from './commands/report.ts';
 import { runbookCommand } from './commands/runbook.ts';
 import { runCommand } from './commands/run.ts';
+import { meantBy } from './group.ts';
 import { commandHelp, programHelp } from './help.ts';
 import type { TaskContext } from '../tasks/context.ts';
 import { oneOfText } from '../tasks/options.ts';
@@ -99,7 +100,7 @@ async function dispatch(
     throw new UsageError('a command is missing: see etcdmark --help');
   }
   const command = findCommand(name === 'help' ? rest[0]! : name, commands);
-  if (isHelp || name === 'help' || endsWithHelp(command, rest)) return print(await commandHelp(command));
+  if (isHelp || name === 'help' || endsWithHelp(command, rest)) return print(await commandHelp(meantBy(command, rest)));
   return runWithSettings(command, rest, context, words);
 }
 

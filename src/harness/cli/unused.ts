@@ -2,7 +2,7 @@
 import { isPositional, type Option } from '../tasks/options.ts';
 import { CONNECTION_OPTIONS } from '../tasks/target-options.ts';
 
-/** A condition is a flag, a flag with its value, or the argument `action` or `name` with its value. */
+/** A condition is a flag, a flag with its value, or the argument `action` with its value. */
 interface Rule {
   readonly with?: string;
   /** The rule holds if none of these is given. */
@@ -27,13 +27,10 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     { with: '--record-facts', allBut: ['path'] },
     { with: '--from-fio', unused: ['--recipe', '--seed'] },
   ],
-  fleet: [
-    { with: 'action watch', allBut: ['action', 'path', '--port'] },
-    { with: 'action clean', allBut: ['action', 'path'] },
-    { with: 'action probe', unused: ['--port'] },
+  'fleet probe': [
     { without: ['--kubernetes'], unused: ['--node-selector', '--distribution'] },
     { with: '--print-yaml', unused: ['--context', '--kubeconfig', '--all-at-once', '--peer-port'] },
-    { with: '--print-yaml', unused: ['--warn-above-ms', '--accept', '--report', '--json'] },
+    { with: '--print-yaml', unused: ['--warn-above-ms', '--accept', '--report', '--details', '--json'] },
   ],
   run: [{ with: '--dry-run', allBut: [...OF_LOAD, '--database-size', '--snapshot', '--json'] }],
   plan: [
@@ -47,46 +44,55 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     { with: '--offline', unused: [...OF_CONNECTION, '--for'] },
     { with: '--watch', unused: ['--details'] },
   ],
-  runbook: [
-    { without: ['name'], allBut: ['--json'] },
-    { without: ['name replace-member', 'name lost-quorum'], unused: ['--member'] },
-    { without: ['name replace-member', 'name grow'], unused: ['--add'] },
-    { without: ['name restore', 'name lost-quorum', 'name renew-certificates'], unused: ['--snapshot'] },
-    { without: ['name upgrade'], unused: ['--to'] },
-  ],
   alerts: [
     { with: '--json', unused: ['--rule-label'] },
     { without: ['--format prometheus-rule'], unused: ['--rule-label'] },
   ],
   profiles: [{ without: ['action show', 'action check'], unused: ['profile'] }],
   report: [
-    { with: '--schema', unused: ['--format'] },
+    { with: '--schema', unused: ['--format', '--details', '--report'] },
     { with: '--json', without: ['--schema'], unused: ['--output'] },
   ],
   advise: [{ with: '--verify', unused: ['--format'] }],
   completion: [{ with: 'shell', unused: ['--json'] }],
 };
 
-/** One sentence for each reason. What `etcdmark.yaml` or a variable sets is for many calls, so it is not named. */
-export function unusedTexts(
-  command: string,
-  texts: ReadonlyMap<Option, readonly string[]>,
-  presetFlags: readonly string[] = [],
-): string[] {
+type Texts = ReadonlyMap<Option, readonly string[]>;
+
+function givenIn(texts: Texts): [Option, readonly string[]][] {
   const isOff = (one: Option, typed: readonly string[]): boolean =>
     one.placeholder === undefined && one.read(typed) === false;
-  const given = [...texts].filter(([one, typed]) => typed.length > 0 && !isOff(one, typed));
-  const conditions = given.flatMap(([{ flag }, typed]) => [flag, `${flag} ${typed[0]!.toLowerCase()}`]);
-  let open = given.filter(([{ flag }]) => !presetFlags.includes(flag) && !OF_OUTPUT.includes(flag));
+  return [...texts].filter(([one, typed]) => typed.length > 0 && !isOff(one, typed));
+}
+
+/** What `etcdmark.yaml` or a variable sets is for many calls, so it is not named. */
+function typedIn(texts: Texts, presetFlags: readonly string[]): [Option, readonly string[]][] {
+  return givenIn(texts).filter(([{ flag }]) => !presetFlags.includes(flag) && !OF_OUTPUT.includes(flag));
+}
+
+function notUsed(found: readonly [Option, readonly string[]][], when: string): string {
+  const names = found.map(([one, typed]) => (isPositional(one) ? typed.join(' ') : one.flag));
+  return `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} not used ${when}`;
+}
+
+/** For the options of other subcommands. */
+export function foreignTexts(command: string, texts: Texts, presetFlags: readonly string[] = []): string[] {
+  const found = typedIn(texts, presetFlags);
+  return found.length === 0 ? [] : [notUsed(found, command.includes(' ') ? `by ${command}` : 'without a name')];
+}
+
+/** One sentence for each reason. */
+export function unusedTexts(command: string, texts: Texts, presetFlags: readonly string[] = []): string[] {
+  const conditions = givenIn(texts).flatMap(([{ flag }, typed]) => [flag, `${flag} ${typed[0]!.toLowerCase()}`]);
+  let open = typedIn(texts, presetFlags);
   return [...(RULES[command] ?? []), ...OF_ALL].flatMap(({ with: present, without = [], unused = [], allBut }) => {
     if (present !== undefined && !conditions.includes(present)) return [];
     if (without.some((one) => conditions.includes(one))) return [];
     const found = open.filter(([{ flag }]) => (allBut ? ![present, ...allBut].includes(flag) : unused.includes(flag)));
     if (found.length === 0) return [];
     open = open.filter((one) => !found.includes(one));
-    const names = found.map(([one, typed]) => (isPositional(one) ? typed.join(' ') : one.flag));
     const when = [present && `with ${shown(present)}`, without[0] && `without ${without.map(shown).join(' or ')}`];
-    return `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} not used ${when.filter(Boolean).join(' and ')}`;
+    return notUsed(found, when.filter(Boolean).join(' and '));
   });
 }
 

@@ -3,11 +3,12 @@ import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { shellWord } from '../../common/base/shell.ts';
-import { objectsOf, type Plan, quotaOfLoad } from '../capacity/index.ts';
+import type { Plan } from '../capacity/index.ts';
 import { hostFacts } from '../host/environment.ts';
 import { LOADS_MISSING, overloadsSharedDisk } from '../judge/index.ts';
-import { type ProbeOptions, runProbe } from '../probe/index.ts';
+import { type ProbeOptions, runProbe, usualProbeS } from '../probe/index.ts';
 import { loadLine, probeLine, type ResultOf } from '../report/index.ts';
+import type { Step } from '../results/progress.ts';
 import { fullVolumeText, type Probe, type Run } from '../results/run/index.ts';
 import { assessmentOf } from '../store/bundles.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
@@ -15,6 +16,7 @@ import { type TaskContext, unlessInterrupted } from './context.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
 import { forTarget, LOAD_OPTIONS, measureCeiling, measureLoad, type LoadArguments } from './load-options.ts';
+import { CALIBRATION, inOrder, loadSteps } from './load-steps.ts';
 import { existingDirectory, option, measuredSeconds } from './options.ts';
 import { ACCEPTANCE_OPTIONS, profileOfPlan, readPlan } from './plan-file.ts';
 import { ENDURANCE_OPTION } from './probe.ts';
@@ -113,7 +115,7 @@ async function assess(
   const profiles = profilesOf(args, context, DEFAULT_PROFILES);
   const spec = targetSpec({ ...args, members: args.members ?? membersFor(args, profiles) }, context);
   const isStartedHere = spec.kind !== 'endpoints';
-  const facts = await peerFacts(args, context);
+  const peers = await peerFacts(args, context);
   const path = args.path ?? (isStartedHere ? '.' : undefined);
   const onDisk = isStartedHere && spec.dataRoot === undefined && path !== undefined;
   let specOnDisk = onDisk ? { ...spec, dataRoot: path } : spec;
@@ -123,10 +125,9 @@ async function assess(
   // The heaviest of the default loads is the default of a probe.
   const isChosen = args.profile.length + args.set.length > 0 || (args.rateScale ?? 1) !== 1;
   const load = plan ? loadOfPlan(plan) : probedLoad(described, isChosen ? scaled : []);
-  const quotas = scaled.map((one) => quotaOfLoad(objectsOf(one, {}), args.backup?.bytes));
+  const facts = { ...peers, ...definedOf({ plannedQuotaBytes: load.advisedQuotaBytes }) };
   const options = {
     ...load,
-    advisedQuotaBytes: Math.max(load.database?.quotaBytes ?? 0, ...quotas),
     durationFlag: ASSESS_OPTIONS.probeDurationS.flag,
     ...definedOf({
       durationS,
@@ -136,7 +137,11 @@ async function assess(
       liveEtcdAtRisk: args.liveEtcdAtRisk,
     }),
   };
-  const disk = path === undefined ? undefined : await probe({ path, ...options }, args.seed, context, onPartial);
+  const probing = { phase: 'probing the disk', aboutS: usualProbeS(options) };
+  const loads = profiles.map((profile) => ({ profile, steps: loadSteps(profile.name, profile, spec, args) }));
+  progress.plan([...(path === undefined ? [] : [probing]), CALIBRATION, ...loads.flatMap(({ steps }) => inOrder(steps))]);
+  const disk =
+    path === undefined ? undefined : await probe({ path, ...options }, args.seed, probing, context, onPartial);
   if (disk !== undefined) {
     progress.note(probeLine(disk));
     onProbe?.(disk);
@@ -144,13 +149,12 @@ async function assess(
   signal.throwIfAborted();
   const ceilingPerS = await measureCeiling(profiles, args, context);
   const runs: Run[] = [];
-  for (const profile of profiles) {
+  for (const { profile, steps } of loads) {
     if (signal.aborted) break;
-    progress.update({ phase: `${profile.name}: starting`, elapsedS: 0 });
     const upkeep = runs[0]?.target.snapshot;
     const measure = (): Promise<Run | undefined> =>
       unlessInterrupted(
-        measureLoad({ profile, spec: specOnDisk, ceilingPerS, facts, disk, upkeep }, args, context),
+        measureLoad({ profile, spec: specOnDisk, steps, ceilingPerS, facts, disk, upkeep }, args, context),
         signal,
       );
     let run = await measure();
@@ -206,6 +210,7 @@ function membersFor(
 function probe(
   options: ProbeOptions,
   seed: number,
+  step: Step,
   context: TaskContext,
   onPartial: Listeners['onPartial'],
 ): Promise<Probe> {
@@ -215,9 +220,10 @@ function probe(
     random: seededRandom(seed),
     signal,
     onPartial,
-    onProgress: ({ phase, elapsedS, p99Ms, notice }) => {
+    onProgress: ({ phase, elapsedS, leftS, p99Ms, notice }) => {
+      progress.begin(step);
       if (notice !== undefined) progress.note(notice);
-      progress.update({ phase: `disk: ${phase}`, elapsedS, ...(p99Ms === undefined ? {} : { p99Ms }) });
+      progress.update({ phase: `disk: ${phase}`, elapsedS, leftS, ...definedOf({ p99Ms }) });
     },
   });
 }

@@ -2,7 +2,6 @@
 import { backupPassS } from '../backup/pace.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import type { Step } from '../results/progress.ts';
-import { countOf } from '../results/run/index.ts';
 import { lengthS } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import type { WithBackup } from './started-members.ts';
@@ -37,7 +36,7 @@ export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size
     start:
       members === 0
         ? { phase: `${name}: connecting`, aboutS: 1 }
-        : { phase: `${name}: starting ${countOf(members, 'member')}`, aboutS: startS },
+        : { phase: `${name}: starting the cluster`, aboutS: startS },
     fill:
       databaseBytes > 0 && backup === undefined
         ? { phase: 'filling the database', aboutS: databaseBytes / FILL_BYTES_PER_S }

@@ -12,23 +12,20 @@ describe('help', () => {
     expect((await runCli(['help'])).stdout).toBe(stdout);
   });
 
-  it.each(COMMANDS.map(({ name }) => name).filter((name) => name !== 'serve'))(
-    'of %s has examples, its options and the options of every command',
-    async (name) => {
-      const { stdout, exitCode } = await runCli([name, '--help']);
-      expect(exitCode).toBe(0);
-      expect(stdout).toContain('Examples:');
-      for (const flag of ['--json', '--quiet', '--verbose', '--no-color', '--debug']) expect(stdout).toContain(flag);
-      for (const { flag } of Object.values(COMMANDS.find((command) => command.name === name)!.options)) {
-        expect(stdout).toContain(`  ${flag} `);
-      }
-      expect((await runCli(['help', name])).stdout).toBe(stdout);
-    },
-  );
+  const called = COMMANDS.flatMap((command) => command.subcommands ?? command).filter(({ name }) => name !== 'serve');
+
+  it.each(called)('of $name has examples, its options and those of every command', async ({ name, options }) => {
+    const { stdout, exitCode } = await runCli([...name.split(' '), '--help']);
+    expect(exitCode).toBe(0);
+    expect(stdout).toContain('Examples:');
+    for (const flag of ['--json', '--quiet', '--verbose', '--no-color', '--debug']) expect(stdout).toContain(flag);
+    for (const { flag, isHidden } of Object.values(options)) expect(stdout.includes(`  ${flag} `), flag).toBe(!isHidden);
+    expect((await runCli(['help', ...name.split(' ')])).stdout).toBe(stdout);
+  });
 
   it('stays within 100 columns', async () => {
-    for (const { name } of COMMANDS) {
-      const { stdout } = await runCli([name, '--help']);
+    for (const { name } of new Set([...COMMANDS, ...called])) {
+      const { stdout } = await runCli([...name.split(' '), '--help']);
       const options = stdout.slice(0, stdout.indexOf('Examples:')).split('\n');
       expect(options.filter((line) => line.length > 100)).toEqual([]);
     }

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
 import { withOptions } from '../../../src/common/base/shell.ts';
-import { parseOptions } from '../../../src/harness/cli/command-line.ts';
 import { COMMANDS } from '../../../src/harness/cli/program.ts';
 import { nextStep, STEPS } from '../../../src/harness/report/wording/run/next-steps.ts';
 import { renderText } from '../../../src/harness/report/index.ts';
@@ -12,7 +11,7 @@ import { runResult } from '../../../src/harness/report/wording/run/result.ts';
 import { commandText, type TaskContext } from '../../../src/harness/tasks/context.ts';
 import { loadOf, type RunArguments } from '../../../src/harness/tasks/run.ts';
 import { runCli } from '../../support/cli.ts';
-import { optionsOf, wordsOf } from '../../support/command-lines.ts';
+import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 const SOURCE = join(import.meta.dirname, '../../../src');

@@ -5,9 +5,10 @@ import { expect, it } from 'vitest';
 import { probeKeeper } from '../../../src/harness/cli/probe-keeper.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
 import { buildProbe } from '../../support/run-builder.ts';
+import { noProgress } from '../../support/no-progress.ts';
 
 const whole = buildProbe();
-const progress = { note: () => undefined, update: () => undefined, done: () => undefined };
+const progress = noProgress;
 
 it.for([
   { name: 'a short probe leaves no file', signal: 'SIGINT', isLong: false, expected: [] },

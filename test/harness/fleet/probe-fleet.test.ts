@@ -4,6 +4,7 @@ import type { Agent } from '../../../src/harness/fleet/channel.ts';
 import { probeFleet } from '../../../src/harness/fleet/index.ts';
 import { WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
 import { buildProbe } from '../../support/run-builder.ts';
+import { noProgress } from '../../support/no-progress.ts';
 
 /** Hosts whose second one is gone when it is probed. */
 function hosts(hasEtcd: boolean): Agent[] {
@@ -23,8 +24,7 @@ function hosts(hasEtcd: boolean): Agent[] {
 describe('probeFleet', () => {
   const errorsOf = async (agents: readonly Agent[]): Promise<(string | undefined)[]> => {
     const plan = { probe: { path: '/disk', budget: WAL_BUDGETS.etcd }, allAtOnce: false, peerPort: 2380 };
-    const quiet = { onProgress: () => undefined, onNotice: () => undefined };
-    const environment = { ...quiet, clock: realClock(), signal: new AbortController().signal };
+    const environment = { progress: noProgress, clock: realClock(), signal: new AbortController().signal };
     return (await probeFleet(agents, plan, environment)).hosts.map(({ error }) => error);
   };
 
@@ -40,8 +40,7 @@ describe('probeFleet', () => {
           name === 'roundTrip' ? Promise.reject(new Error('refused')) : Promise.resolve({});
         return { ...agent, call, address: i === 0 ? 'node-1' : undefined } as Agent;
       });
-    const quiet = { onProgress: () => undefined, onNotice: () => undefined };
-    const environment = { ...quiet, clock: realClock(), signal: new AbortController().signal };
+    const environment = { progress: noProgress, clock: realClock(), signal: new AbortController().signal };
     expect(await probeFleet(agents, { probe: {}, allAtOnce: false, peerPort: 2380 }, environment)).toMatchObject({
       roundTrips: [],
       failedLinks: [{ from: 'node-2', to: 'node-1', error: 'refused' }],
@@ -65,8 +64,7 @@ describe('probeFleet', () => {
       {
         clock: realClock(),
         signal: interruption.signal,
-        onProgress: () => undefined,
-        onNotice: () => undefined,
+        progress: noProgress,
         onPartial: () => interruption.abort(),
       },
     );

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { findSharedStorage, sharedStorage, type Round } from '../../../src/harness/fleet/shared-storage.ts';
+import { noProgress } from '../../support/no-progress.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd'];
 
@@ -61,6 +62,6 @@ describe('shared storage', () => {
 });
 
 it('has no answer if the search was interrupted', async () => {
-  const environment = { clock: realClock(), signal: AbortSignal.abort(), onProgress() {}, onNotice() {} };
+  const environment = { clock: realClock(), signal: AbortSignal.abort(), progress: noProgress };
   expect(await findSharedStorage([], undefined, environment)).toBeUndefined();
 });

@@ -10,6 +10,7 @@ import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { runCli } from '../../support/cli.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { buildProbe } from '../../support/run-builder.ts';
+import { noProgress } from '../../support/no-progress.ts';
 
 const GIB = 2 ** 30;
 const CLAIMS = { volumeBytes: 8 * GIB, nodes: [], tolerated: [], image: 'etcdmark' };
@@ -227,7 +228,7 @@ describe('measuring classes', () => {
         Promise.resolve(args.at(-1)?.endsWith('-disk') ? [storageClass === 'csi' ? EXTERNAL : UNKNOWN] : []),
       attach: (host) => ({ host, address: undefined, call, close: () => Promise.resolve() }) as Agent,
     };
-    const environment = { clock, signal: interruption.signal, onNotice: () => undefined, onProgress: () => undefined };
+    const environment = { clock, signal: interruption.signal, onNotice: () => undefined, progress: noProgress };
     const options = { ...CLAIMS, ...environment, classes, flags: [], namespace: undefined };
     const ticking = setInterval(() => clock.advance(5_000), 0);
     const measured = await probeClasses(options, {}, environment, kubectl).finally(() => clearInterval(ticking));

@@ -13,7 +13,7 @@ import { oneOf, option, required, text, toggle } from '../../tasks/options.ts';
 import { PEER_OPTIONS, peerFacts } from '../../tasks/target-options.ts';
 import { verifyTimeouts } from '../../tasks/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
-import { print } from '../print.ts';
+import { OWN_REPORT_OPTION, print, savePage } from '../print.ts';
 
 export const adviseCommand = defineCommand({
   name: 'advise',
@@ -36,6 +36,7 @@ export const adviseCommand = defineCommand({
     ),
     liveEtcdAtRisk: { ...LIVE_ETCD_OPTION, help: 'Allow --verify on a disk that a running etcd uses' },
     format: option('--format', oneOf(SETTING_FORMATS), 'Print only the settings to change, ready to paste'),
+    report: OWN_REPORT_OPTION,
   },
   run: async (args, context) => {
     const stored = await readResult(args.run);
@@ -50,9 +51,13 @@ export const adviseCommand = defineCommand({
     if (args.verify) {
       protectLiveEtcd([{ kind: 'bundled' }], args, 'set TMPDIR to a directory on another disk');
       const tried = await verifyTimeouts(runs[0]!, recommendations, context);
-      await print({ schemaVersion: 1, kind: 'advice', recommendations, tried, watchS: WATCH_S }, args, context);
+      const advice = { schemaVersion: 1, kind: 'advice', recommendations, tried, watchS: WATCH_S } as const;
+      await print(advice, args, context);
+      await savePage(advice, args, context);
       return EXIT.done;
     }
+    const whole = stored.kind === 'run' ? runs[0]! : assessmentOf(runs);
+    await savePage(whole, args, context);
     if (args.format !== undefined && !args.json) {
       context.stdout.write(pasteText(recommendations, args.format));
       // No setting repairs a disk.
@@ -60,7 +65,6 @@ export const adviseCommand = defineCommand({
       if (fault !== undefined) context.stdout.write(`# ${`${fault.title}. ${fault.text}`.replace(/\s+/g, ' ')}\n`);
       return EXIT.done;
     }
-    const whole = stored.kind === 'run' ? runs[0]! : assessmentOf(runs);
     await print(args.json ? { schemaVersion: 1, kind: 'advice', findings, recommendations } : whole, args, context);
     return EXIT.done;
   },

@@ -17,7 +17,7 @@ import {
   toggle,
 } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { print } from '../print.ts';
+import { DETAILS_OPTION, OWN_REPORT_OPTION, print, savePage } from '../print.ts';
 
 export const backupCommand = defineCommand({
   name: 'backup',
@@ -44,6 +44,8 @@ export const backupCommand = defineCommand({
     ),
     user: secret(option('--user', text('NAME:PASSWORD'), 'A user of the backup with the role root, if it has users')),
     skipHashCheck: toggle('--skip-hash-check', 'Accept a database without a checksum, copied from a data directory'),
+    details: { ...DETAILS_OPTION, help: 'List every kind of object, not only the ten most numerous' },
+    report: OWN_REPORT_OPTION,
   },
   run: async (args, context) => {
     const { clock, signal, env, progress } = context;
@@ -55,7 +57,6 @@ export const backupCommand = defineCommand({
     const [live] = endangeredEtcds([{ kind: 'bundled', ...definedOf({ dataRoot: args.dataRoot }) }]);
     if (live)
       progress.note(`${live.directory}: ${live.evidence}. To spare it the restore, use --data-root on another disk.`);
-    const startedMs = clock.nowMs();
     const user = args.user ?? env['ETCDCTL_USER'];
     const document = await checkBackups(args.snapshots, {
       previous: args.previous,
@@ -66,9 +67,10 @@ export const backupCommand = defineCommand({
       user: user === undefined ? undefined : controlOptions({ user, password: env['ETCDCTL_PASSWORD'] }).user,
       clock,
       signal,
-      onPhase: (phase) => progress.update({ phase, elapsedS: (clock.nowMs() - startedMs) / 1000 }),
+      progress,
     });
-    await print(document, args, context);
+    await print(document, args, context, { details: args.details });
+    await savePage(document, args, context);
     return exitCodeOf(document.verdict, signal.aborted);
   },
 });

@@ -5,7 +5,8 @@ import { profileNames } from '../../runner/index.ts';
 import { defineCommand, GLOBAL_OPTIONS, type Command } from '../command.ts';
 import { isPositional, oneOf, option, required, type Option } from '../../tasks/options.ts';
 import { newYargs } from '../command-line.ts';
-import { shownFlag } from '../help.ts';
+import { meantBy, wordOf } from '../group.ts';
+import { offeredIn, shownFlag } from '../help.ts';
 
 export const completionCommand = defineCommand({
   name: 'completion',
@@ -42,15 +43,19 @@ export function completions(words: readonly string[], commands: readonly Command
 
 /** What the last word can become. Without an offer, the shell completes files. */
 function offers(words: readonly string[], commands: readonly Command[]): [word: string, help?: string][] {
-  const command = commands.find(({ name }) => name === words[0]);
-  if (command === undefined || words.length === 1) return commands.map(({ name, summary }) => [name, summary]);
-  const options = Object.values<Option>({ ...command.options, ...GLOBAL_OPTIONS });
+  const named = commands.find(({ name }) => name === words[0]);
+  if (named === undefined || words.length === 1) return commands.map(({ name, summary }) => [name, summary]);
+  const command = meantBy(named, words.slice(1, -1));
+  const options = offeredIn({ ...command.options, ...GLOBAL_OPTIONS });
   const flags = options.filter((one) => !isPositional(one));
   const current = words.at(-1)!;
   // `--flag=value` is one word in zsh and three in bash.
   const [prefix = '', flag = words.slice(0, -1).findLast((word) => word !== '=')] = /^(--.*?)=/.exec(current) ?? [];
   const valued = flags.find((one) => one.flag === flag && one.placeholder !== undefined);
   if (valued === undefined && current.startsWith('-')) return flags.map((one) => [shownFlag(one), one.help]);
+  if (valued === undefined && command.subcommands) {
+    return command.subcommands.flatMap((one) => (wordOf(one).startsWith(current) ? [[wordOf(one), one.summary]] : []));
+  }
   const choices = valued === undefined ? options.filter(isPositional).flatMap(choicesOf) : choicesOf(valued);
   return choices.flatMap((choice) =>
     `${prefix}${choice}`.startsWith(current.replace(/^=/, '')) ? [[prefix + choice]] : [],

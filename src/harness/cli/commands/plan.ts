@@ -8,7 +8,7 @@ import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';
 import { planTask } from '../../tasks/plan.ts';
 import { defineCommand } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, extentOf, print, printOrSave } from '../print.ts';
+import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, printOrSave, savePage } from '../print.ts';
 
 export const planCommand = defineCommand({
   name: 'plan',
@@ -21,7 +21,7 @@ export const planCommand = defineCommand({
     ['plan --set system=tekton --set jobs=300', 'How many pipelines at a time fit the quota'],
     ['plan --nodes 100 --object secrets=40000:5kB:10/min --disk gp3,disk.json', 'With known objects, for two disks'],
     ['plan --prometheus http://prometheus:9090', 'With the growth and the peaks of the last 30 days'],
-    ['plan --profile ci-200-jobs --disk gp3,io2 --output plan.html', 'Which disk, at what price, as a page'],
+    ['plan --profile ci-200-jobs --disk gp3,io2 --report plan.html', 'Which disk, at what price, as a page'],
   ],
   options: {
     ...PLAN_OPTIONS,
@@ -31,14 +31,16 @@ export const planCommand = defineCommand({
       'The plan for a ticket, or only the settings of etcd, ready to paste',
     ),
     details: DETAILS_OPTION,
-    output: outputFile('--output', 'Write a page with charts, or the Markdown, to this new file'),
+    report: OWN_REPORT_OPTION,
+    output: outputFile('--output', 'With --format markdown: write it to this new file. Otherwise as --report'),
   },
-  common: ['--provider', '--disk', '--apiserver', '--details', '--output', '--format'],
+  common: ['--provider', '--disk', '--apiserver', '--details', '--report', '--format'],
   run: async (args, context) => {
     const { stdout } = context;
     const plan = await planTask(args, context);
     if (args.format === 'markdown') {
       await printOrSave(plan, { ...args, format: args.format }, context);
+      await savePage(plan, args, context);
       return EXIT.done;
     }
     if (args.format === undefined || args.json) await print(plan, args, context, extentOf(args));
@@ -47,6 +49,7 @@ export const planCommand = defineCommand({
       await context.save('--output', args.output, await render(plan, 'html'));
       if (!args.json) stdout.write(`\nReport: ${args.output}\n`);
     }
+    await savePage(plan, args, context);
     return EXIT.done;
   },
 });

@@ -1,5 +1,4 @@
 /** `etcdmark report`: renders stored results again, without measuring. */
-import { dirname, join, relative } from 'node:path';
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { historyOf } from '../../report/history.ts';
@@ -7,23 +6,23 @@ import type { Result } from '../../report/index.ts';
 import { combined } from '../../store/bundles.ts';
 import { isHistory, readHistory } from '../../store/history.ts';
 import { resultJsonSchema, SCHEMA_KINDS } from '../../store/json-schema.ts';
-import { readResult, runDirectoriesIn } from '../../store/read-result.ts';
+import { readResult } from '../../store/read-result.ts';
 import { listOption, oneOf, option, text } from '../../tasks/options.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { printOrSave } from '../print.ts';
+import { DETAILS_OPTION, linksToRuns, OWN_REPORT_OPTION, printOrSave, savePage } from '../print.ts';
 
 export const reportCommand = defineCommand({
   name: 'report',
   summary: 'Render a stored result again; several runs or disk probes are compared',
   examples: [
     ['report reports/runs/2026-11-20T10-00-00Z-assess', 'What assess or run measured; on a terminal as text'],
-    ['report RUN-A RUN-B --output both.html', 'Two runs beside each other'],
+    ['report RUN-A RUN-B --report both.html', 'Two runs beside each other'],
     [
-      'report nights --output trend.html',
+      'report nights --report trend.html',
       'A folder of runs, or the file of gate --history: each metric over the dates',
     ],
-    ['report history/probe-*.json --output disk.html', 'Stored probes: one disk over time, or several disks ranked'],
+    ['report history/probe-*.json --report disk.html', 'Stored probes: one disk over time, or several disks ranked'],
     ['report RUN --format markdown', 'The summary for a CI step, on stdout'],
     ['report --schema probe', 'The JSON Schema of what probe --json prints'],
   ],
@@ -33,7 +32,9 @@ export const reportCommand = defineCommand({
       text('RUN'),
       'Directories that run, assess or probe --history made, or files with what --json printed',
     ),
-    format: option('--format', oneOf(['html', 'markdown', 'text']), 'Default: text on a terminal, otherwise html'),
+    details: DETAILS_OPTION,
+    report: OWN_REPORT_OPTION,
+    format: option('--format', oneOf(['html', 'markdown', 'text']), 'Default: text on a terminal or with --details or --report, otherwise html'),
     output: outputFile('--output', 'Write to this new file instead of stdout'),
     schema: option(
       '--schema',
@@ -53,10 +54,13 @@ export const reportCommand = defineCommand({
     if (paths.length === 0) throw new UsageError('RUN is missing: name a stored result, see etcdmark report --help');
     const output = json ? undefined : args.output;
     const result = await resultAt(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
-    const format = args.format ?? (output === undefined && context.stdout.isTTY === true ? 'text' : 'html');
-    const directories = result.kind === 'assessment' ? await runDirectoriesIn(paths[0]!) : [];
-    const links = directories.map((one) => addressOf(relative(dirname(output ?? '.'), join(one, 'report.html'))));
-    await printOrSave(result, { json, format, output }, context, { links });
+    // A setting is for all commands, and must not turn the page of `report RUN > page.html` into text.
+    const details = args.details && !context.presetFlags?.includes('--details');
+    const isRead = context.stdout.isTTY || details || args.report !== undefined;
+    const format = args.format ?? (output === undefined && isRead ? 'text' : 'html');
+    const links = await linksToRuns(result, paths[0], output ?? '.');
+    await printOrSave(result, { json, format, output }, context, { links, details: args.details });
+    await savePage(result, args, context, paths[0]);
     return EXIT.done;
   },
 });
@@ -66,9 +70,4 @@ async function resultAt(paths: readonly string[], warn: (text: string) => void):
   const { results, warnings } = await readHistory(paths[0]!);
   for (const warning of warnings) warn(warning);
   return results.length === 1 && results[0]?.kind === 'run' ? results[0] : historyOf(results, warnings);
-}
-
-/** The relative address of a file. */
-function addressOf(path: string): string {
-  return path.split('/').map(encodeURIComponent).join('/');
 }

@@ -12,7 +12,7 @@ import { withSnapshot } from '../../tasks/started-members.ts';
 import { withCompaction } from '../../runner/index.ts';
 import { dryRun } from '../../workload/index.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { print } from '../print.ts';
+import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, savePage } from '../print.ts';
 
 export const runCommand = defineCommand({
   name: 'run',
@@ -28,8 +28,10 @@ export const runCommand = defineCommand({
   options: {
     ...RUN_OPTIONS,
     dryRun: toggle('--dry-run', 'Show what would be sent, and send nothing'),
+    details: DETAILS_OPTION,
+    report: OWN_REPORT_OPTION,
   },
-  common: ['--etcd', '--endpoints', '--duration', '--slo', '--dry-run', '--output'],
+  common: ['--etcd', '--endpoints', '--duration', '--slo', '--dry-run', '--details', '--report', '--output'],
   run: async (args, context) => {
     const { stdout, signal, log } = context;
     if (args.dryRun) {
@@ -44,7 +46,7 @@ export const runCommand = defineCommand({
     const result = models.length > 1 ? await compareDisks(models, args, context) : await runTask(args, context);
     const runs = runsIn(result);
     // Printed before it is stored, because the disk may be full by now.
-    if (args.json || runs.every((run) => fullVolumeText(run) === undefined)) await print(result, args, context);
+    if (args.json || runs.every((run) => fullVolumeText(run) === undefined)) await print(result, args, context, extentOf(args));
     if (!args.json) stdout.write('\n');
     for (const run of runs) {
       const { report, directory } = await writeRunDirectory(run, { root: args.output });
@@ -54,6 +56,7 @@ export const runCommand = defineCommand({
       const page = await writeComparisonPage(result, directory);
       if (!args.json) stdout.write(`All disks: ${page}\n`);
     }
+    await savePage(result, args, context);
     assertSpaceLasted(runs);
     return exitCodeOf(result.verdict, signal.aborted && (result.kind !== 'run' || result.partial));
   },

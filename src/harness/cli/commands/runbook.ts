@@ -21,10 +21,11 @@ import {
   type NewMember,
   type Snapshot,
 } from '../../runbook/runbooks.ts';
-import { listOption, oneOf, option, text, toggle, type Kind } from '../../tasks/options.ts';
+import { listOption, oneOf, option, text, toggle, type Kind, type Values } from '../../tasks/options.ts';
 import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/target-options.ts';
 import { answered } from '../../report/index.ts';
-import { defineCommand, jsonText } from '../command.ts';
+import { defineCommand, jsonText, type CommandContext, type GLOBAL_OPTIONS } from '../command.ts';
+import { defineGroup } from '../group.ts';
 import { print } from '../print.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 
@@ -48,19 +49,7 @@ const directory: Kind<string> = {
   },
 };
 
-export const runbookCommand = defineCommand({
-  name: 'runbook',
-  summary: 'Print what to type to repair or change this cluster, or do it with --run',
-  examples: [
-    ['runbook', 'List all runbooks'],
-    ['runbook recover-space --endpoints 10.0.0.1:2379', 'The database is full'],
-    ['runbook defragment --run', 'One member at a time, with checks between'],
-    ['runbook grow 3-to-5 --add e4=https://10.0.0.4:2380 --add e5=https://10.0.0.5:2380', 'Two more members'],
-    ['runbook restore --snapshot backup.db', 'Go back to a backup'],
-  ],
-  options: {
-    name: option('name', oneOf(Object.keys(RUNBOOKS), 'NAME'), `One of: ${Object.keys(RUNBOOKS).join(', ')}`),
-    size: option('size', text('FROM-to-TO'), 'For grow: 3-to-5'),
+const OF_ALL = {
     ...CLUSTER_OPTIONS,
     distribution: option(
       '--distribution',
@@ -73,28 +62,84 @@ export const runbookCommand = defineCommand({
       'The --data-dir of the members; {name} stands for the name of each (default: found or guessed)',
     ),
     walDirectory: option('--wal-dir', directory, 'Their --wal-dir, if they have one'),
-    run: toggle('--run', 'Do the steps one by one, and stop at the first surprise'),
-    member: option(
-      '--member',
-      text('NAME'),
-      'For replace-member: the one to replace (default: all that do not answer). For lost-quorum: the one to keep',
-    ),
-    add: listOption('--add', newMember, 'For grow and replace-member: a new member'),
-    snapshot: option('--snapshot', text('FILE'), 'For restore: the backup'),
-    to: option('--to', text('VERSION'), 'For upgrade: the new version (default: the next minor version)'),
+  run: toggle('--run', 'Do the steps one by one, and stop at the first surprise'),
+};
+
+const OF_SOME = {
+  size: option('size', text('FROM-to-TO'), 'The present and the new number of members, such as 3-to-5'),
+  member: option('--member', text('NAME'), 'The member to replace (default: all that do not answer)'),
+  add: listOption('--add', newMember, 'A new member'),
+  snapshot: option('--snapshot', text('FILE'), 'A backup, which tells the members if none of them answers'),
+  to: option('--to', text('VERSION'), 'The new version (default: the next minor version)'),
+};
+
+type RunbookArguments = Values<typeof OF_ALL> & Partial<Values<typeof OF_SOME>> & Values<typeof GLOBAL_OPTIONS>;
+
+/** What a runbook takes besides the cluster, and an example with it. */
+const OWN: Readonly<Record<string, { readonly options: Partial<typeof OF_SOME>; readonly example: string }>> = {
+  'replace-member': { options: { member: OF_SOME.member, add: OF_SOME.add }, example: '--member etcd-2' },
+  grow: {
+    options: { size: OF_SOME.size, add: OF_SOME.add },
+    example: '3-to-5 --add e4=https://10.0.0.4:2380 --add e5=https://10.0.0.5:2380',
   },
+  'lost-quorum': {
+    options: {
+      member: { ...OF_SOME.member, help: 'The member to keep (default: the one with the most data)' },
+      snapshot: OF_SOME.snapshot,
+    },
+    example: '--member etcd-1',
+  },
+  restore: { options: { snapshot: { ...OF_SOME.snapshot, help: 'The backup' } }, example: '--snapshot backup.db' },
+  'renew-certificates': { options: { snapshot: OF_SOME.snapshot }, example: '' },
+  upgrade: { options: { to: OF_SOME.to }, example: '--to 3.6' },
+};
+
+const SUBCOMMANDS = Object.entries(RUNBOOKS).map(([name, { summary, canRun }]) => {
+  const { options, example = '' } = OWN[name] ?? {};
+  const call = `runbook ${name} ${example}`.trimEnd();
+  return defineCommand({
+    name: `runbook ${name}`,
+    summary,
+    examples: [
+      [`${call} --endpoints 10.0.0.1:2379`, 'Print what to type for this cluster'],
+      ...(canRun ? [[`${call} --run`, 'Do it, on the machine of a member'] as const] : []),
+    ],
+    // Where --run cannot do the steps, it is refused. A script must not take the printed lines for a repair.
+    options: { ...options, ...OF_ALL, run: { ...OF_ALL.run, isHidden: !canRun } },
+    run: (args, context) => followRunbook(name, args as RunbookArguments, context),
+  });
+});
+
+const listCommand = defineCommand({
+  name: 'runbook',
+  summary: 'List all runbooks',
+  examples: [],
+  options: {},
   run: async (args, context) => {
-    const { clock, signal, stdout, stderr, progress } = context;
-    const { name, distribution, dataDirectory, walDirectory } = args;
-    if (name === undefined) {
-      const runbooks = Object.entries(RUNBOOKS).map(([one, { summary, canRun }]) => ({ name: one, summary, canRun }));
-      await print({ schemaVersion: 1, kind: 'runbooks', runbooks }, args, context);
-      return EXIT.done;
-    }
+    const runbooks = Object.entries(RUNBOOKS).map(([name, { summary, canRun }]) => ({ name, summary, canRun }));
+    await print({ schemaVersion: 1, kind: 'runbooks', runbooks }, args, context);
+    return EXIT.done;
+  },
+});
+
+export const runbookCommand = defineGroup({
+  name: 'runbook',
+  summary: 'Print what to type to repair or change this cluster, or do it with --run',
+  examples: [
+    ['runbook', listCommand.summary],
+    ['runbook recover-space --endpoints 10.0.0.1:2379', 'The database is full'],
+    ['runbook defragment --run', 'One member at a time, with checks between'],
+  ],
+  argument: { name: option('name', oneOf(Object.keys(RUNBOOKS), 'NAME'), 'The runbook') },
+  subcommands: SUBCOMMANDS,
+  bare: listCommand,
+});
+
+async function followRunbook(name: string, args: RunbookArguments, context: CommandContext): Promise<number> {
+  const { clock, signal, stdout, stderr, progress } = context;
+  const { distribution, dataDirectory, walDirectory } = args;
     if (args.run && !RUNBOOKS[name]!.canRun)
       throw new UsageError(`--run cannot do ${name}: run its lines on the machines of the members`);
-    if (args.size !== undefined && name !== 'grow')
-      throw new UsageError(`unexpected argument '${args.size}': only grow takes one`);
     const settings = clusterSettings(args, context);
     const connection = controlOptions(settings);
     const { snapshot } = args;
@@ -125,9 +170,9 @@ export const runbookCommand = defineCommand({
     });
     const runbook = (args.run ? runbookToRun : writeRunbook)(name, cluster, {
       member: args.member,
-      add: args.add,
+      add: args.add ?? [],
       snapshot: backup,
-      to: name === 'grow' ? args.size : args.to,
+      to: args.size ?? args.to,
       token: `restored-${randomBytes(4).toString('hex')}`,
     });
     if (!args.run) {
@@ -136,15 +181,13 @@ export const runbookCommand = defineCommand({
     }
     const done: string[] = [];
     const onLine = (line: string): void => {
-      progress.done();
       done.push(line);
       (args.json ? stderr : stdout).write(`${pasteable(line)}\n`);
     };
     await runSteps(runbook, { connection, cluster, clock, signal, onLine });
     if (args.json) stdout.write(jsonText(answered({ schemaVersion: 1, kind: 'runbook', name, done })));
     return EXIT.done;
-  },
-});
+}
 
 interface Backup extends Snapshot {
   readonly members: readonly StoredMember[];

@@ -16,8 +16,10 @@ import {
   section,
   table,
 } from '../blocks.ts';
+import type { SettingFormat } from '../wording/settings-text.ts';
 import { ifKnown, joined, OR, roughly } from './parts.ts';
 import { figureText, speedText, volumeReasons, volumeTable } from './plan-volume.ts';
+import { forDistributions } from './settings-lines.ts';
 
 /** Name, use today, and the figure of etcd's guide beside the recommendation. */
 function useTable(plan: Plan): DataTable {
@@ -95,12 +97,19 @@ export function settingsFact({ settings, presentQuotaBytes }: Plan): Fact {
 }
 
 export function settingsToPaste(plan: Plan): Blocks {
-  return section('Settings of etcd (keep higher values)', paste(planSettingsText(plan, 'flags').trimEnd()));
+  const linesIn = (format: SettingFormat): Blocks => paste(planSettingsText(plan, format).trimEnd());
+  const roundTrip = plan.inputs.find(({ name }) => name.includes('round trip'));
+  return section(
+    'Settings of etcd (keep higher values)',
+    linesIn('flags'),
+    note(roundTrip && `The timeouts are for ${roundTrip.name} (${roundTrip.origin}).`),
+    forDistributions(linesIn),
+  );
 }
 
 /** A summary has no section, so that the commands count among its lines. */
 export function volumeCheck({ command = 'etcdmark plan' }: Plan, isSummary = false): Blocks {
-  const save = `${withOptions(command, { '--output': false, '--force': false, '--format': false, '--details': false, '--quiet': false, '--json': true })} > plan.json`;
+  const save = `${withOptions(command, { '--output': false, '--report': false, '--force': false, '--format': false, '--details': false, '--quiet': false, '--json': true })} > plan.json`;
   const title = 'Check each volume before etcd uses it';
   const commands = [save, 'etcdmark probe /var/lib/etcd --plan plan.json --require-mount'];
   return isSummary ? [`${title}:`, ...commands].map((text) => line(text)) : section(title, paste(commands.join('\n')));

@@ -27,5 +27,5 @@ export const STEPS = {
 
 export function nextStep(name: keyof typeof STEPS, run: Repeated): string {
   const { text, options }: Step = STEPS[name](run);
-  return `${text}: ${withOptions(run.command, options)}`;
+  return `${text}: ${withOptions(run.command, { '--report': false, ...options })}`;
 }

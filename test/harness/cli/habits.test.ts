@@ -1,0 +1,97 @@
+/** What works in the same way in all commands: --report, --details, and subcommands. */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { runCli } from '../../support/cli.ts';
+
+const RELEASED = join(import.meta.dirname, '../../golden/released/9c4d3be');
+const folder = mkdtempSync(join(tmpdir(), 'etcdmark-habits-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const cli = (line: string, env: Record<string, string> = {}) =>
+  runCli(line.split(' ').map((word) => word.replace('@', `${RELEASED}/`)), { env });
+const newPage = (): string => join(mkdtempSync(join(folder, 'page-')), 'page.html');
+
+describe('--report', () => {
+  it.each([
+    'plan --nodes=3',
+    'plan --nodes=3 --format=markdown',
+    'report @run',
+    'advise @run',
+    'compare --history=@run @run',
+    'backup check @inputs/fio.txt',
+    'probe --from-fio=@inputs/fio.txt',
+    'diagnose --offline --log=@inputs/etcd.log',
+  ])('of %s writes the page, and prints the answer as text', async (line) => {
+    const page = newPage();
+    const { stdout, stderr } = await cli(`${line} --report=${page}`);
+    expect(stderr).toContain(`wrote ${page}\n`);
+    expect(readFileSync(page, 'utf8')).toMatch(/^<!doctype html>/i);
+    expect(stdout).toMatch(/^(?!<!doctype)./is);
+  });
+
+  it('of an assessment links to its runs from where the page is', async () => {
+    const page = newPage();
+    await cli(`report @assess --report=${page}`);
+    const links = [...readFileSync(page, 'utf8').matchAll(/href="([^"]+\/report\.html)"/g)].map(([, link]) => link!);
+    expect(links.length).toBeGreaterThan(0);
+    for (const link of links) expect(existsSync(join(page, '..', decodeURIComponent(link), '../run.json'))).toBe(true);
+  });
+
+  it('in a variable is left to the commands that released it', async () => {
+    const env = { ETCDMARK_REPORT: newPage() };
+    await cli('probe --from-fio=@inputs/fio.txt', env);
+    const ofProbe = readFileSync(env.ETCDMARK_REPORT, 'utf8');
+    expect((await cli('plan --nodes=3', env)).exitCode).toBe(0);
+    expect(readFileSync(env.ETCDMARK_REPORT, 'utf8')).toBe(ofProbe);
+  });
+});
+
+it.each(['disks', 'report @history --format=text'])('%s prints more with --details', async (line) => {
+  expect((await cli(`${line} --details`)).stdout.length).toBeGreaterThan((await cli(line)).stdout.length);
+});
+
+it('report writes a page into a pipe although a variable asks for details', async () => {
+  expect((await cli('report @run', { ETCDMARK_DETAILS: 'true' })).stdout).toMatch(/^<!doctype html>/i);
+});
+
+describe('a subcommand', () => {
+  it.each([
+    ['fleet watch', '--port', '--hosts'],
+    ['fleet --hosts watch probe', '--hosts', '--port'],
+    ['runbook upgrade', '--to', '--run'],
+    ['runbook grow', '--add', '--snapshot'],
+  ])('%s has %s in its help, but not %s', async (line, own, other) => {
+    const { stdout } = await cli(`${line} --help`);
+    expect([stdout.includes(`  ${own} `), stdout.includes(`  ${other} `)]).toEqual([true, false]);
+  });
+
+  it('is listed in the help of its group', async () => {
+    expect((await cli('fleet --help')).stdout).toMatch(/^ {2}watch +Sync once a second/m);
+  });
+
+  it.each([
+    ['fleet --kubernetes --print-yaml probe /data', {}],
+    ['--kubernetes true fleet PROBE --print-yaml /data', {}],
+    ['fleet --path /data --action probe --kubernetes --print-yaml', {}],
+    ['fleet probe /data', { ETCDMARK_KUBERNETES: 'true', ETCDMARK_PRINT_YAML: 'true', ETCDMARK_PORT: '1' }],
+  ])('may be written as %s', async (line, env) => {
+    const { stdout } = await cli('fleet probe /data --kubernetes --print-yaml');
+    expect(await cli(line, env)).toEqual({ exitCode: 0, stdout, stderr: '' });
+  });
+
+  it('names an option of another one as unused', async () => {
+    expect(await cli('fleet probe --kubernetes --print-yaml --port=1')).toMatchObject({
+      exitCode: 0,
+      stderr: 'etcdmark: --port is not used by fleet probe\n',
+    });
+  });
+
+  it('refuses the argument of another one', async () => {
+    expect(await cli('runbook defragment 3-to-5')).toMatchObject({
+      exitCode: 2,
+      stderr: "etcdmark: unexpected argument '3-to-5': see etcdmark runbook defragment --help\n",
+    });
+  });
+});

@@ -1,0 +1,5 @@
+import type { ProgressReporter } from '../../src/harness/results/progress.ts';
+
+const ignore = (): void => undefined;
+
+export const noProgress: ProgressReporter = { plan: ignore, begin: ignore, update: ignore, note: ignore };
