@@ -11,7 +11,11 @@ export function wordsOf(line: string): string[] {
   return words.slice(0, end === -1 ? undefined : end).map((word) => word.replace(/^(['"])(.*)\1$/, '$2'));
 }
 
-export function parseOptions<Table extends OptionTable>(table: Table, argv: readonly string[], command: string): Values<Table> {
+export function parseOptions<Table extends OptionTable>(
+  table: Table,
+  argv: readonly string[],
+  command: string,
+): Values<Table> {
   return valuesOf(table, typedTexts(table, argv, command));
 }
 

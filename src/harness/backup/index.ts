@@ -52,7 +52,12 @@ interface FileSteps extends Readonly<Record<'reading' | RestorePhase, Step>> {
 
 function stepsOf(file: string): FileSteps {
   const stepOf = (doing: string): Step => ({ phase: `${doing} ${basename(file)}`, aboutS: filePassS(file) });
-  return { file, reading: stepOf('reading'), restoring: stepOf('restoring'), comparing: stepOf('comparing the keys of') };
+  return {
+    file,
+    reading: stepOf('reading'),
+    restoring: stepOf('restoring'),
+    comparing: stepOf('comparing the keys of'),
+  };
 }
 
 async function checkFile(steps: FileSteps, restores: boolean, given: CheckOptions): Promise<BackupEvidence> {

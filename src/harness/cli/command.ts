@@ -88,7 +88,10 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
       userFileReads.subscribe(onRead);
       const commandContext = contextOf(name, args, context, inputs);
       commandContext.log.info('command started', { command: commandText(context.argv), version: context.version });
-      let unused = [...foreignTexts(name, foreign, context.presetFlags), ...unusedTexts(name, texts, context.presetFlags)];
+      let unused = [
+        ...foreignTexts(name, foreign, context.presetFlags),
+        ...unusedTexts(name, texts, context.presetFlags),
+      ];
       try {
         const exitCode = await run(args, commandContext);
         commandContext.log.info('command finished', { exitCode });

@@ -139,7 +139,11 @@ async function assess(
   };
   const probing = { phase: 'probing the disk', aboutS: usualProbeS(options) };
   const loads = profiles.map((profile) => ({ profile, steps: loadSteps(profile.name, profile, spec, args) }));
-  progress.plan([...(path === undefined ? [] : [probing]), CALIBRATION, ...loads.flatMap(({ steps }) => inOrder(steps))]);
+  progress.plan([
+    ...(path === undefined ? [] : [probing]),
+    CALIBRATION,
+    ...loads.flatMap(({ steps }) => inOrder(steps)),
+  ]);
   const disk =
     path === undefined ? undefined : await probe({ path, ...options }, args.seed, probing, context, onPartial);
   if (disk !== undefined) {

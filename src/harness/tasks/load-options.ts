@@ -188,7 +188,8 @@ async function fill(target: Target, sizeBytes: number, { clock, signal, progress
   if (sizeBytes === 0 || target.snapshot !== undefined) return;
   const startMs = clock.nowMs();
   const elapsedS = (): number => (clock.nowMs() - startMs) / 1_000;
-  const onProgress = (share: number): void => progress.update(progressByShare('filling the database', elapsedS(), share));
+  const onProgress = (share: number): void =>
+    progress.update(progressByShare('filling the database', elapsedS(), share));
   await fillDatabase(target, { sizeBytes, prefix: '/etcdmark/content', clock, signal, onProgress });
   log.info('filled the database', { sizeBytes, tookS: elapsedS() });
 }

@@ -5,7 +5,15 @@ import type { TargetSpec } from '../cluster/index.ts';
 import { generatorsOn, startGeneratorPods, type StartedAgents } from '../fleet/index.ts';
 import type { Step } from '../results/progress.ts';
 import type { Facts, Knee, Run } from '../results/run/index.ts';
-import { assertActionsAllowed, lengthS, MOST_TRIALS, parseSlo, searchKnee, withObjective, type RunProfileOptions } from '../runner/index.ts';
+import {
+  assertActionsAllowed,
+  lengthS,
+  MOST_TRIALS,
+  parseSlo,
+  searchKnee,
+  withObjective,
+  type RunProfileOptions,
+} from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
 import { protectLiveEtcd } from './live-etcd.ts';

@@ -20,7 +20,9 @@ const blocks = pages.flatMap((page) => textOf(page).match(/```(?:sh|yaml)\n[^]*?
 const pasted = blocks.flatMap((block) =>
   [...block.matchAll(/(?:^|[|:-] |setsid |\.\/)etcdmark ([a-z][^\n]*)/gm)].map(([, line]) => line!),
 );
-const examples = COMMANDS.flatMap((command) => [command, ...(command.subcommands ?? [])]).flatMap((command) => command.examples.map(([line]) => line));
+const examples = COMMANDS.flatMap((command) => [command, ...(command.subcommands ?? [])]).flatMap((command) =>
+  command.examples.map(([line]) => line),
+);
 
 it('has command lines', () => expect(pasted.length).toBeGreaterThan(80));
 

@@ -10,7 +10,10 @@ const folder = mkdtempSync(join(tmpdir(), 'etcdmark-habits-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const cli = (line: string, env: Record<string, string> = {}) =>
-  runCli(line.split(' ').map((word) => word.replace('@', `${RELEASED}/`)), { env });
+  runCli(
+    line.split(' ').map((word) => word.replace('@', `${RELEASED}/`)),
+    { env },
+  );
 const newPage = (): string => join(mkdtempSync(join(folder, 'page-')), 'page.html');
 
 describe('--report', () => {

@@ -19,7 +19,8 @@ describe('help', () => {
     expect(exitCode).toBe(0);
     expect(stdout).toContain('Examples:');
     for (const flag of ['--json', '--quiet', '--verbose', '--no-color', '--debug']) expect(stdout).toContain(flag);
-    for (const { flag, isHidden } of Object.values(options)) expect(stdout.includes(`  ${flag} `), flag).toBe(!isHidden);
+    for (const { flag, isHidden } of Object.values(options))
+      expect(stdout.includes(`  ${flag} `), flag).toBe(!isHidden);
     expect((await runCli(['help', ...name.split(' ')])).stdout).toBe(stdout);
   });
 

@@ -105,7 +105,10 @@ it('after a SIGTERM to its process group, a run is stored and marked as partial'
   const runs = join(root, 'runs');
   const main = fileURLToPath(compiledEntry('main.js'));
   const args = ['run', 'event-flood', '--members', '1', '--duration', DURATION, '--json', '--output', runs];
-  const child = spawn(process.execPath, [main, ...args, '--verbose'], { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(process.execPath, [main, ...args, '--verbose'], {
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   program = child;
   const output = { stdout: '', stderr: '' };
   child.stdout.on('data', (text: Buffer) => (output.stdout += text.toString()));

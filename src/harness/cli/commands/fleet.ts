@@ -52,13 +52,14 @@ const cleanCommand = defineCommand({
   examples: [['fleet clean /parent/etcdmark-probe', 'As the sidecar of the pod; it waits for SIGTERM']],
   options: { path: option('path', text('PATH'), 'The folder in which the probe works') },
   run: async ({ path: folder }, { clock, signal, progress }) => {
-  if (!folder) throw new UsageError('fleet clean removes the files of a probe when its pod ends: name their folder');
-  if (existsSync(`${folder}/member`)) throw new UsageError(`${folder} holds data of etcd: name the probe's own folder`);
-  progress.note(`waiting for SIGTERM or Ctrl-C, to remove etcdmark's temporary folders from ${folder}`);
-  // A signal alone does not keep a process running.
-  while (!signal.aborted) await pause(clock, 3_600_000, signal);
-  for (const path of vacate(folder)) progress.note(`kept ${path}: it is in use, or etcdmark did not make it`);
-  return EXIT.done;
+    if (!folder) throw new UsageError('fleet clean removes the files of a probe when its pod ends: name their folder');
+    if (existsSync(`${folder}/member`))
+      throw new UsageError(`${folder} holds data of etcd: name the probe's own folder`);
+    progress.note(`waiting for SIGTERM or Ctrl-C, to remove etcdmark's temporary folders from ${folder}`);
+    // A signal alone does not keep a process running.
+    while (!signal.aborted) await pause(clock, 3_600_000, signal);
+    for (const path of vacate(folder)) progress.note(`kept ${path}: it is in use, or etcdmark did not make it`);
+    return EXIT.done;
   },
 });
 

@@ -34,7 +34,11 @@ export const reportCommand = defineCommand({
     ),
     details: DETAILS_OPTION,
     report: OWN_REPORT_OPTION,
-    format: option('--format', oneOf(['html', 'markdown', 'text']), 'Default: text on a terminal or with --details or --report, otherwise html'),
+    format: option(
+      '--format',
+      oneOf(['html', 'markdown', 'text']),
+      'Default: text on a terminal or with --details or --report, otherwise html',
+    ),
     output: outputFile('--output', 'Write to this new file instead of stdout'),
     schema: option(
       '--schema',

@@ -46,7 +46,8 @@ export const runCommand = defineCommand({
     const result = models.length > 1 ? await compareDisks(models, args, context) : await runTask(args, context);
     const runs = runsIn(result);
     // Printed before it is stored, because the disk may be full by now.
-    if (args.json || runs.every((run) => fullVolumeText(run) === undefined)) await print(result, args, context, extentOf(args));
+    if (args.json || runs.every((run) => fullVolumeText(run) === undefined))
+      await print(result, args, context, extentOf(args));
     if (!args.json) stdout.write('\n');
     for (const run of runs) {
       const { report, directory } = await writeRunDirectory(run, { root: args.output });

@@ -50,18 +50,18 @@ const directory: Kind<string> = {
 };
 
 const OF_ALL = {
-    ...CLUSTER_OPTIONS,
-    distribution: option(
-      '--distribution',
-      oneOf(DISTRIBUTION_IDS, 'NAME'),
-      `Who installed etcd: ${DISTRIBUTION_IDS.join(', ')} (default: found or guessed)`,
-    ),
-    dataDirectory: option(
-      '--data-dir',
-      directory,
-      'The --data-dir of the members; {name} stands for the name of each (default: found or guessed)',
-    ),
-    walDirectory: option('--wal-dir', directory, 'Their --wal-dir, if they have one'),
+  ...CLUSTER_OPTIONS,
+  distribution: option(
+    '--distribution',
+    oneOf(DISTRIBUTION_IDS, 'NAME'),
+    `Who installed etcd: ${DISTRIBUTION_IDS.join(', ')} (default: found or guessed)`,
+  ),
+  dataDirectory: option(
+    '--data-dir',
+    directory,
+    'The --data-dir of the members; {name} stands for the name of each (default: found or guessed)',
+  ),
+  walDirectory: option('--wal-dir', directory, 'Their --wal-dir, if they have one'),
   run: toggle('--run', 'Do the steps one by one, and stop at the first surprise'),
 };
 
@@ -138,55 +138,55 @@ export const runbookCommand = defineGroup({
 async function followRunbook(name: string, args: RunbookArguments, context: CommandContext): Promise<number> {
   const { clock, signal, stdout, stderr, progress } = context;
   const { distribution, dataDirectory, walDirectory } = args;
-    if (args.run && !RUNBOOKS[name]!.canRun)
-      throw new UsageError(`--run cannot do ${name}: run its lines on the machines of the members`);
-    const settings = clusterSettings(args, context);
-    const connection = controlOptions(settings);
-    const { snapshot } = args;
-    const backup =
-      snapshot === undefined
-        ? undefined
-        : await withUnpacked(snapshot, (unpacked) => readBackup(snapshot, unpacked), { signal });
-    const typed = definedOf({ distribution, dataDirectory, walDirectory });
-    const cluster = await readCluster(connection, settings, typed).catch((error: unknown) => {
-      const stopped = stoppedCluster(settings, typed, backup?.members);
-      if (!args.run && isLeftToVendor(name, stopped)) {
-        progress.note(errorMessage(error));
-        return stopped;
-      }
-      // Expired certificates make members unreachable too.
-      if (!['restore', 'lost-quorum', 'renew-certificates'].includes(name)) throw error;
-      // A cluster that only refuses this client may well have its quorum.
-      if (
-        name === 'lost-quorum' &&
-        !(error instanceof EndpointError && ['refused', 'silent', 'deadline', 'lost'].includes(error.problem))
-      )
-        throw error;
-      if (stopped.members.length === 0) throw error;
-      progress.note(
-        `no member answers (${errorMessage(error)}), so ${backup ? 'the backup' : 'the data on this machine'} tells which members there are`,
-      );
-      return { ...stopped, version: backup?.version };
-    });
-    const runbook = (args.run ? runbookToRun : writeRunbook)(name, cluster, {
-      member: args.member,
-      add: args.add ?? [],
-      snapshot: backup,
-      to: args.size ?? args.to,
-      token: `restored-${randomBytes(4).toString('hex')}`,
-    });
-    if (!args.run) {
-      await print({ schemaVersion: 1, kind: 'runbook', ...runbook }, args, context);
-      return EXIT.done;
+  if (args.run && !RUNBOOKS[name]!.canRun)
+    throw new UsageError(`--run cannot do ${name}: run its lines on the machines of the members`);
+  const settings = clusterSettings(args, context);
+  const connection = controlOptions(settings);
+  const { snapshot } = args;
+  const backup =
+    snapshot === undefined
+      ? undefined
+      : await withUnpacked(snapshot, (unpacked) => readBackup(snapshot, unpacked), { signal });
+  const typed = definedOf({ distribution, dataDirectory, walDirectory });
+  const cluster = await readCluster(connection, settings, typed).catch((error: unknown) => {
+    const stopped = stoppedCluster(settings, typed, backup?.members);
+    if (!args.run && isLeftToVendor(name, stopped)) {
+      progress.note(errorMessage(error));
+      return stopped;
     }
-    const done: string[] = [];
-    const onLine = (line: string): void => {
-      done.push(line);
-      (args.json ? stderr : stdout).write(`${pasteable(line)}\n`);
-    };
-    await runSteps(runbook, { connection, cluster, clock, signal, onLine });
-    if (args.json) stdout.write(jsonText(answered({ schemaVersion: 1, kind: 'runbook', name, done })));
+    // Expired certificates make members unreachable too.
+    if (!['restore', 'lost-quorum', 'renew-certificates'].includes(name)) throw error;
+    // A cluster that only refuses this client may well have its quorum.
+    if (
+      name === 'lost-quorum' &&
+      !(error instanceof EndpointError && ['refused', 'silent', 'deadline', 'lost'].includes(error.problem))
+    )
+      throw error;
+    if (stopped.members.length === 0) throw error;
+    progress.note(
+      `no member answers (${errorMessage(error)}), so ${backup ? 'the backup' : 'the data on this machine'} tells which members there are`,
+    );
+    return { ...stopped, version: backup?.version };
+  });
+  const runbook = (args.run ? runbookToRun : writeRunbook)(name, cluster, {
+    member: args.member,
+    add: args.add ?? [],
+    snapshot: backup,
+    to: args.size ?? args.to,
+    token: `restored-${randomBytes(4).toString('hex')}`,
+  });
+  if (!args.run) {
+    await print({ schemaVersion: 1, kind: 'runbook', ...runbook }, args, context);
     return EXIT.done;
+  }
+  const done: string[] = [];
+  const onLine = (line: string): void => {
+    done.push(line);
+    (args.json ? stderr : stdout).write(`${pasteable(line)}\n`);
+  };
+  await runSteps(runbook, { connection, cluster, clock, signal, onLine });
+  if (args.json) stdout.write(jsonText(answered({ schemaVersion: 1, kind: 'runbook', name, done })));
+  return EXIT.done;
 }
 
 interface Backup extends Snapshot {
