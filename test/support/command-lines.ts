@@ -1,13 +1,22 @@
 /** Reads printed command lines as a shell and etcdmark would. */
+import { typedTexts, valuesOf } from '../../src/harness/cli/command-line.ts';
 import { GLOBAL_OPTIONS } from '../../src/harness/cli/command.ts';
 import { COMMANDS } from '../../src/harness/cli/program.ts';
-import { existingDirectory, type OptionTable } from '../../src/harness/tasks/options.ts';
+import { existingDirectory, type OptionTable, type Values } from '../../src/harness/tasks/options.ts';
 
 /** The words up to a comment, a redirection or the next command. */
 export function wordsOf(line: string): string[] {
   const words = line.match(/(?:'[^']*'|"[^"]*"|\S)+/g)!;
   const end = words.findIndex((word) => /^(?:[#>|&]|2>)/.test(word));
   return words.slice(0, end === -1 ? undefined : end).map((word) => word.replace(/^(['"])(.*)\1$/, '$2'));
+}
+
+export function parseOptions<Table extends OptionTable>(
+  table: Table,
+  argv: readonly string[],
+  command: string,
+): Values<Table> {
+  return valuesOf(table, typedTexts(table, argv, command));
 }
 
 export function optionsOf(name: string): OptionTable {

@@ -1,8 +1,9 @@
 /** The text of `etcdmark --help` and `etcdmark COMMAND --help`, laid out by yargs. */
 import type { Argv } from 'yargs';
-import { isPositional, oneOfText, type Option } from '../tasks/options.ts';
+import { isPositional, oneOfText, type Option, type OptionTable } from '../tasks/options.ts';
 import { newYargs, usage } from './command-line.ts';
 import { GLOBAL_OPTIONS, type Command } from './command.ts';
+import { wordOf } from './group.ts';
 
 const WIDTH = 100;
 /** Longer choices stand in the description. */
@@ -26,10 +27,23 @@ export function programHelp(commands: readonly Command[]): Promise<string> {
   return help.epilogue("'etcdmark <command> --help' shows the options of a command, with examples.").getHelp();
 }
 
-export async function commandHelp({ name, summary, examples, options, common }: Command): Promise<string> {
-  const help = await helpOf(usage(name, options), `${summary}.`, commonFirst(Object.values(options), common)).getHelp();
+export async function commandHelp(command: Command): Promise<string> {
+  const { name, summary, examples, options, common, subcommands } = command;
+  const shown = commonFirst(offeredIn(options), common);
+  const layout = subcommands ? groupHelp(command, subcommands) : helpOf(usage(name, options), `${summary}.`, shown);
+  const help = await layout.getHelp();
   // yargs would break an example into lines, which cannot be pasted.
   return [help, '\nExamples:', ...examples.map(([line, what]) => `  etcdmark ${line}\n      ${what}`)].join('\n');
+}
+
+function groupHelp({ name, summary }: Command, subcommands: readonly Command[]): Argv {
+  const help = helpOf(`${name} <command>`, `${summary}.`, []).scriptName('');
+  for (const one of subcommands) help.command(wordOf(one), one.summary);
+  return help.epilogue(`'etcdmark ${name} <command> --help' shows the options of one of these, with examples.`);
+}
+
+export function offeredIn(options: OptionTable): Option[] {
+  return Object.values(options).filter(({ isHidden }) => isHidden !== true);
 }
 
 /** The common options in their order, then the groups, then the rest. */

@@ -37,6 +37,8 @@ export interface Option<T = unknown> {
   readonly isForOthers?: (text: string) => boolean;
   /** `--help` shows `--no-color` instead of `--color`. */
   readonly isOnByDefault?: boolean;
+  /** Neither `--help` nor the shell offers it. */
+  readonly isHidden?: boolean;
   /** The heading in `--help`. */
   readonly group?: string;
   /** What the command writes to the path that this option names. */

@@ -28,6 +28,12 @@ describeWithPeers(['bash'], 'completion bash', () => {
       ['gp3', 'gp3-busy'],
     ],
     [['run', '--cacert', ''], []],
+    [['fleet', 'w'], ['watch']],
+    [['fleet', '--hos'], ['--hosts']],
+    [['fleet', 'watch', '--p'], ['--port']],
+    [['fleet', '--hosts', 'watch', 'pr'], ['probe']],
+    [['runbook', 'def'], ['defragment']],
+    [['runbook', 'upgrade', '--ru'], []],
   ])('completes %j', async (words, expected) => {
     const { stdout } = await runCli(['completion', 'bash']);
     const ask =

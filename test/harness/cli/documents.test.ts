@@ -3,11 +3,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { parseOptions } from '../../../src/harness/cli/command-line.ts';
 import { COMMANDS } from '../../../src/harness/cli/program.ts';
 import { composeProfile, dryRun, parseProfile, silentSourcesText } from '../../../src/harness/workload/index.ts';
 import { MODELS } from '../../../src/harness/workload/models.ts';
-import { optionsOf, wordsOf } from '../../support/command-lines.ts';
+import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const pagesIn = (folder: string): string[] =>
@@ -21,7 +20,9 @@ const blocks = pages.flatMap((page) => textOf(page).match(/```(?:sh|yaml)\n[^]*?
 const pasted = blocks.flatMap((block) =>
   [...block.matchAll(/(?:^|[|:-] |setsid |\.\/)etcdmark ([a-z][^\n]*)/gm)].map(([, line]) => line!),
 );
-const examples = COMMANDS.flatMap((command) => command.examples.map(([line]) => line));
+const examples = COMMANDS.flatMap((command) => [command, ...(command.subcommands ?? [])]).flatMap((command) =>
+  command.examples.map(([line]) => line),
+);
 
 it('has command lines', () => expect(pasted.length).toBeGreaterThan(80));
 

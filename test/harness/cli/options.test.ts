@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { nearest } from '../../../src/common/base/errors.ts';
-import { parseOptions } from '../../../src/harness/cli/command-line.ts';
+import { parseOptions } from '../../support/command-lines.ts';
 import { commandText } from '../../../src/harness/tasks/context.ts';
 import { listOption, option, required, seconds, text, toggle } from '../../../src/harness/tasks/options.ts';
 import { runCli } from '../../support/cli.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { parseOptions } from '../../../src/harness/cli/command-line.ts';
+import { parseOptions } from '../../support/command-lines.ts';
 import { COMMANDS } from '../../../src/harness/cli/program.ts';
 import { controlOptions, settingsFromEnvironment } from '../../../src/harness/cluster/control/index.ts';
 import { loadProfile, parseSlo } from '../../../src/harness/runner/index.ts';

@@ -163,7 +163,7 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
   it('that runs full during the load is named as the cause, and the run is stored', async () => {
     volume.resize(400);
     const output = join(root, 'runs');
-    const flags = ['--members', '1', '--rate-scale', '5', '--duration', '10s'];
+    const flags = ['--members', '1', '--rate-scale', '5', '--duration', '10s', '--verbose'];
     const progress = new TextStream();
     const load = ['run', 'large-objects', '--data-root', volume.path, '--output', output, ...flags];
     const running = runCli(load, { stderr: progress });

@@ -12,6 +12,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { defineCommand, GLOBAL_OPTIONS, type Command } from '../../../src/harness/cli/command.ts';
 import { typedTexts } from '../../../src/harness/cli/command-line.ts';
+import { meantBy } from '../../../src/harness/cli/group.ts';
 import { COMMANDS, runProgram } from '../../../src/harness/cli/program.ts';
 import { unusedTexts } from '../../../src/harness/cli/unused.ts';
 import { isPositional, toggle, type Option } from '../../../src/harness/tasks/options.ts';
@@ -91,7 +92,7 @@ interface Call {
 
 const CLUSTER = '--nodes --pods --database-size --profile --set --peer-rtt-ms';
 const CONNECTION = '--cacert --cert --key --insecure-skip-tls-verify --user --metrics-endpoints --etcd-prefix';
-const OF_FLEET = `${CLUSTER} --plan --budget --strict-commits --warn-above-ms --accept --duration --report --json`;
+const OF_FLEET = `${CLUSTER} --plan --budget --strict-commits --warn-above-ms --accept --duration --details --report --json`;
 const OF_LOAD = `${CLUSTER} ${CONNECTION} --duration --rate-scale --seed --client --generators --label --peer --strict-commits --json`;
 
 const CALLS: readonly Call[] = [
@@ -100,7 +101,7 @@ const CALLS: readonly Call[] = [
   { line: 'fleet probe --kubernetes', later: `${OF_FLEET} --all-at-once --peer-port` },
   {
     line: 'fleet probe --kubernetes --storage-class=a',
-    later: `${CLUSTER} --budget --strict-commits --warn-above-ms --accept`,
+    later: `${CLUSTER} --budget --strict-commits --warn-above-ms --accept --details`,
   },
   {
     line: 'fleet probe --hosts=a --executable=@program',
@@ -114,9 +115,9 @@ const CALLS: readonly Call[] = [
   {
     line: `run event-flood --endpoints=${address} --output=@out`,
     isInterrupted: true,
-    later: `${OF_LOAD} --prefix --find-knee --slo --hosts --kubernetes`,
+    later: `${OF_LOAD} --prefix --find-knee --slo --hosts --kubernetes --details --report`,
   },
-  { line: `assess --endpoints=${address} --output=@out`, isInterrupted: true, later: `${OF_LOAD} --details` },
+  { line: `assess --endpoints=${address} --output=@out`, isInterrupted: true, later: `${OF_LOAD} --details --report` },
   {
     line: 'gate --baseline=@none --self-test=1',
     isInterrupted: true,
@@ -133,7 +134,7 @@ const CALLS: readonly Call[] = [
     isInterrupted: true,
     later: `${CONNECTION} --apiserver --for --max-mib-per-s --json`,
   },
-  { line: 'backup check @text', later: '--previous --min-share --etcd --data-root --user' },
+  { line: 'backup check @text', later: '--previous --min-share --etcd --data-root --user --details' },
   { line: 'runbook' },
   {
     line: `runbook defragment --endpoints=${address}`,
@@ -147,7 +148,7 @@ const CALLS: readonly Call[] = [
   { line: 'report --schema=probe', others: '--json' },
   { line: 'advise @run', others: '--verify' },
   { line: 'profiles' },
-  { line: 'disks gp3' },
+  { line: 'disks' },
   { line: 'completion bash' },
 ];
 
@@ -178,7 +179,9 @@ async function outcomeOf(argv: readonly string[], call: Call, commands: readonly
 /** What is wrong with the options of this call. */
 async function faultsOf(call: Call, commands = COMMANDS): Promise<string[]> {
   const argv = wordsOf(call.line);
-  const { name, options } = commands.find((command) => command.name === argv[0])!;
+  const command = commands.find((one) => one.name === argv[0])!;
+  const { name, options } = command;
+  const own = command.subcommands && meantBy(command, argv.slice(1));
   const usual = await outcomeOf(argv, call, commands);
   expect(usual.isRefused, usual.seen).toBe(false);
   // Otherwise every option would seem to have an effect.
@@ -189,7 +192,7 @@ async function faultsOf(call: Call, commands = COMMANDS): Promise<string[]> {
     (one) => !isPositional(one) && !GENERAL.test(one.flag) && !left.includes(one.flag),
   );
   const listed = all.filter((one) =>
-    unusedTexts(name, typedTexts(table, [...argv.slice(1), wordOf(name, one)], name)).some((text) =>
+    unusedTexts(own?.name ?? name, typedTexts(table, [...argv.slice(1), wordOf(name, one)], name)).some((text) =>
       flagsIn(text).includes(one.flag),
     ),
   );

@@ -1,109 +1,144 @@
+import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import type { Clock } from '../../../src/common/base/clock.ts';
-import { Progress } from '../../../src/harness/report/index.ts';
-import type { ProgressState } from '../../../src/harness/report/index.ts';
+import { showProgress } from '../../../src/harness/report/index.ts';
+import { asRepetition, progressByShare } from '../../../src/harness/results/progress.ts';
 
-function setUp(options: { isTTY: boolean; color?: boolean; quiet?: boolean; columns?: number }) {
-  let now = 0;
+const CLEAR = '\r\u001b[2K';
+const PROBE = { phase: 'probing the disk', aboutS: 60 };
+const LOAD = { phase: 'sending the load', aboutS: 40 };
+
+function setUp({ isTerminal = true, color = false, quiet = false, columns = 100 } = {}) {
+  let nowMs = 0;
+  const timers = new Set<{ dueMs: number; callback: () => void }>();
+  const after = (delayMs: number, callback: () => void) => {
+    const timer = { dueMs: nowMs + delayMs, callback };
+    timers.add(timer);
+    return { cancel: () => void timers.delete(timer) };
+  };
+  /** Time passes while the thread is busy, so no timer fires. */
+  const work = (seconds: number): void => void (nowMs += 1_000 * seconds);
+  const wait = (seconds: number): void => {
+    for (let i = 0; i < seconds; i++) {
+      work(1);
+      for (const timer of [...timers]) if (timer.dueMs <= nowMs && timers.delete(timer)) timer.callback();
+    }
+  };
   const written: string[] = [];
-  const clock: Clock = {
-    nowMs: () => now,
-    wallMs: () => 0,
-    after: () => ({ cancel: () => undefined }),
-    soon: () => undefined,
-    afterOthers: () => undefined,
-  };
-  const stream = {
-    isTTY: options.isTTY,
-    columns: options.columns ?? 100,
-    write: (text: string) => written.push(text),
-  };
-  const progress = new Progress({ stream, clock, color: options.color ?? false, quiet: options.quiet ?? false });
-  return { progress, written, sleep: (ms: number) => (now += ms) };
+  const stream = { columns, write: (text: string) => written.push(text) };
+  const progress = showProgress({ stream, isTerminal, clock: { nowMs: () => nowMs, after }, color, quiet });
+  progress.plan([PROBE, LOAD]);
+  return { progress, written, wait, work, line: () => written.at(-1)!.replace(CLEAR, '') };
 }
 
-const state = (changes: Partial<ProgressState> = {}): ProgressState => ({
-  phase: 'kubectl-apply-storm',
-  elapsedS: 12,
-  totalS: 60,
-  ratePerS: 200,
-  p99Ms: 8.4,
-  errors: 0,
-  ...changes,
-});
+describe('progress on a terminal', () => {
+  it('says the step and the time left of the whole job, and goes on while the work tells nothing', () => {
+    const { progress, wait, line } = setUp();
+    progress.begin(PROBE);
+    expect(line()).toBe('░░░░░░░░░░ step 1 of 2 · probing the disk · about 100 s left');
+    wait(30);
+    expect(line()).toBe('███░░░░░░░ step 1 of 2 · probing the disk · about 70 s left · 30 s so far');
+  });
 
-describe('Progress on a terminal', () => {
-  it('redraws one line in place, at most ten times a second', () => {
-    const { progress, written, sleep } = setUp({ isTTY: true });
-    for (let i = 0; i < 100; i++) {
-      progress.update(state({ elapsedS: i / 100 }));
-      sleep(10);
+  it('takes the time left from the work, if that knows better', () => {
+    const { progress, line } = setUp();
+    progress.begin(PROBE);
+    progress.update({ phase: 'wal', elapsedS: 0, leftS: 5, p99Ms: 8.4 });
+    expect(line()).toContain('wal · about 45 s left · p99 8.4 ms');
+  });
+
+  it('never says 0 s: a step that is overdue, or has no estimate, says how long it has taken', () => {
+    const { progress, written, wait, line } = setUp();
+    progress.update({ phase: 'connecting', elapsedS: 0 });
+    wait(3);
+    expect(line()).toBe('connecting · 3 s so far');
+    progress.begin(LOAD);
+    wait(125);
+    expect(line()).toBe('██████████ step 2 of 2 · sending the load · 2 min 5 s so far');
+    expect(written.filter((text) => /\b0 s/.test(text))).toEqual([]);
+  });
+
+  it('draws once a second, however often the work tells, also if the thread is busy', () => {
+    const { progress, written, work } = setUp();
+    for (let i = 0; i < 80; i++) {
+      progress.update({ phase: 'reading', elapsedS: i / 8 });
+      work(1 / 8);
     }
     expect(written).toHaveLength(10);
-    expect(written.every((text) => text.startsWith('\r\u001b[2K') && !text.includes('\n'))).toBe(true);
+    expect(written.every((text) => text.startsWith(CLEAR) && !text.includes('\n'))).toBe(true);
   });
 
-  it('shows a progress bar', () => {
-    const { progress, written } = setUp({ isTTY: true });
-    progress.update(state());
-    expect(written[0]).toContain('████░░░░░░░░░░░░░░░░ kubectl-apply-storm · 12 s of 60 s · 200/s · p99 8.4 ms');
-  });
-
-  it('clears its line at the end, but not the notes', () => {
-    const { progress, written } = setUp({ isTTY: true });
-    progress.update(state());
+  it('keeps notes above the bar, and stays away once it is hidden', () => {
+    const { progress, written, wait } = setUp();
+    progress.begin(PROBE);
     progress.note('leader changed');
-    progress.update(state({ phase: 'next' }));
-    progress.done();
-    progress.done();
-    expect(written.slice(1, 3)).toEqual(['\r\u001b[2K', 'leader changed\n']);
-    expect(written.at(-1)).toBe('\r\u001b[2K');
-    expect(written).toHaveLength(5);
+    progress.hide();
+    progress.note('wrote a.html');
+    wait(5);
+    expect(written.slice(1)).toEqual([`${CLEAR}leader changed\n`, written[0], CLEAR, 'wrote a.html\n']);
   });
 
-  it('never fills the last column', () => {
-    const { progress, written } = setUp({ isTTY: true, columns: 20 });
-    progress.update(state({ phase: 'x'.repeat(200) }));
-    expect(written[0]!.replace('\r\u001b[2K', '').length).toBe(19);
+  it.each([5, 20, 40, 60, 80, 120])('fits %d columns, and cuts the phase before the time left', (columns) => {
+    const { progress, line } = setUp({ columns });
+    progress.begin(PROBE);
+    progress.update({ phase: '/ディスク'.repeat(30), elapsedS: 0, ratePerS: 200 });
+    expect(stringWidth(line())).toBeLessThan(columns);
+    expect(/step 1 of 2 · .+… · about 100 s left$/.test(line())).toBe(columns >= 40);
   });
 
-  it('uses colour only if it is allowed', () => {
-    const plain = setUp({ isTTY: true });
-    plain.progress.update(state());
-    expect(plain.written[0]).not.toContain('\u001b[36m');
-    const painted = setUp({ isTTY: true, color: true });
-    painted.progress.update(state());
-    expect(painted.written[0]).toContain('\u001b[36m');
+  it.each([true, false])('has colour if that is %s, and lets no phase move the cursor', (color) => {
+    const { progress, line } = setUp({ color });
+    progress.update({ phase: 'a\u001b[2Jb\nc', elapsedS: 0 });
+    expect(line()).toBe(color ? '\u001b[36ma [2Jb c\u001b[39m' : 'a [2Jb c');
   });
 
-  it('does not let a phase name move the cursor', () => {
-    const { progress, written } = setUp({ isTTY: true });
-    progress.update(state({ phase: 'a\u001b[2Jb\nc' }));
-    expect(written[0]).toContain('a [2Jb c');
+  it('counts a repeated job as one step each time', () => {
+    const { progress, line } = setUp();
+    const second = asRepetition(progress, 'gate', 1, 3);
+    second.plan([{ ...PROBE, mayEndEarly: true }, LOAD]);
+    second.begin(LOAD);
+    expect(line()).toBe('███░░░░░░░ step 2 of 3 · sending the load · up to 3 min left');
   });
 });
 
-describe('Progress without a terminal', () => {
-  it('writes a line for each phase and one every ten seconds', () => {
-    const { progress, written, sleep } = setUp({ isTTY: false, color: true });
-    for (let second = 0; second < 30; second++) {
-      progress.update(state({ elapsedS: second, phase: second < 5 ? 'probing' : 'driving' }));
-      sleep(1000);
+describe('progress in a log', () => {
+  it('has a line for each step, and one after half a minute', () => {
+    const { progress, written, wait } = setUp({ isTerminal: false, color: true });
+    progress.begin(PROBE);
+    for (let second = 0; second < 50; second++) {
+      progress.update({ phase: `trial ${second}`, elapsedS: second });
+      wait(1);
     }
-    progress.done();
+    progress.begin(LOAD);
     expect(written).toEqual([
-      'probing · 0 s of 60 s · 200/s · p99 8.4 ms\n',
-      'driving · 5 s of 60 s · 200/s · p99 8.4 ms\n',
-      'driving · 15 s of 60 s · 200/s · p99 8.4 ms\n',
-      'driving · 25 s of 60 s · 200/s · p99 8.4 ms\n',
+      'step 1 of 2 · probing the disk · about 100 s left\n',
+      'step 1 of 2 · trial 29 · about 70 s left · 30 s so far\n',
+      'step 2 of 2 · sending the load · about 40 s left\n',
     ]);
   });
 
-  it('writes nothing when quiet', () => {
-    const { progress, written } = setUp({ isTTY: false, quiet: true });
-    progress.update(state());
+  it('has a line every five minutes of a long step', () => {
+    const { progress, written, wait } = setUp({ isTerminal: false });
+    progress.begin(LOAD);
+    wait(3_600);
+    const before = written.length;
+    wait(3_600);
+    expect(written.length - before).toBe(12);
+  });
+
+  it('is empty when quiet', () => {
+    const { progress, written, wait } = setUp({ isTerminal: false, quiet: true });
+    progress.begin(PROBE);
     progress.note('note');
-    progress.done();
+    wait(60);
     expect(written).toEqual([]);
   });
+});
+
+it.each([
+  [10, 0.25, 30],
+  [0.5, 0.25, undefined],
+  [10, 0, undefined],
+  [10, Infinity, undefined],
+])('after %d s with the share %d done, %s s are left', (elapsedS, share, leftS) => {
+  expect(progressByShare('reading', elapsedS, share).leftS).toBe(leftS);
 });

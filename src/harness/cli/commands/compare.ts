@@ -10,7 +10,7 @@ import { readResult } from '../../store/read-result.ts';
 import { listOption, oneOf, option, required, text, toggle } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { printOrSave } from '../print.ts';
+import { OWN_REPORT_OPTION, printOrSave, savePage } from '../print.ts';
 
 export const compareCommand = defineCommand({
   name: 'compare',
@@ -19,12 +19,13 @@ export const compareCommand = defineCommand({
     ['compare BASELINE CANDIDATE', 'Two stored runs'],
     ['compare B1 C1 B2 C2 B3 C3 B4 C4 B5 C5', 'Five pairs, measured alternately: enough for a verdict'],
     ['compare --history nights RUN', 'One run against the spread of the earlier runs in a folder'],
-    ['compare BASELINE CANDIDATE --format html --output compare.html', 'As a page'],
+    ['compare BASELINE CANDIDATE --report compare.html', 'As a page'],
   ],
   options: {
     run: required(listOption('run', text('RUN'), 'Run directories or run.json files: baseline, candidate, and so on')),
     history: option('--history', text('FOLDER'), 'Judge one run against the earlier runs in this folder'),
     machineChanged: toggle('--machine-changed', 'The machine is the change under test: judge although it differs'),
+    report: OWN_REPORT_OPTION,
     format: option('--format', oneOf(['text', 'markdown', 'html']), 'Format of the comparison', 'text'),
     output: outputFile('--output', 'Write to this new file instead of stdout'),
   },
@@ -53,6 +54,7 @@ export const compareCommand = defineCommand({
         ? pairComparison(compareStored(runs, args.machineChanged))
         : await withHistory(args.history, runs, args.machineChanged);
     await printOrSave(comparison, args, context);
+    await savePage(comparison, args, context);
     return exitCodeOf(comparison.verdict, false);
   },
 });

@@ -1,12 +1,11 @@
 /** `etcdmark diagnose`: names what makes a running cluster slow or change its leader, only by reading. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { answered, render, renderText } from '../../report/index.ts';
+import { answered, renderText } from '../../report/index.ts';
 import { DIAGNOSE_OPTIONS, diagnoseTask, watchCauses } from '../../tasks/diagnose.ts';
 import { givenFlags, toggle } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, extentOf, print } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, savePage } from '../print.ts';
 
 export const diagnoseCommand = defineCommand({
   name: 'diagnose',
@@ -21,7 +20,7 @@ export const diagnoseCommand = defineCommand({
   options: {
     ...DIAGNOSE_OPTIONS,
     details: DETAILS_OPTION,
-    report: outputFile('--report', 'Write a page with the timeline to this new file'),
+    report: REPORT_OPTION,
     watch: toggle('--watch', 'Go on until Ctrl-C, and print a line whenever the answer changes'),
   },
   common: ['--endpoints', '--for', '--offline', '--log', '--prometheus', '--details', '--report'],
@@ -39,7 +38,7 @@ export const diagnoseCommand = defineCommand({
     }
     const diagnosis = await diagnoseTask(args, context);
     await print(diagnosis, args, context, extentOf(args));
-    if (args.report !== undefined) await context.save('--report', args.report, await render(diagnosis, 'html'));
+    await savePage(diagnosis, args, context);
     return exitCodeOf(diagnosis.verdict, context.signal.aborted);
   },
 });

@@ -6,7 +6,7 @@ import { fitText } from '../../report/wording/disk-models.ts';
 import type { KnownDisk } from '../../results/documents.ts';
 import { listOption, text } from '../../tasks/options.ts';
 import { defineCommand } from '../command.ts';
-import { print } from '../print.ts';
+import { DETAILS_OPTION, print } from '../print.ts';
 
 export const disksCommand = defineCommand({
   name: 'disks',
@@ -17,11 +17,12 @@ export const disksCommand = defineCommand({
   ],
   options: {
     model: listOption('model', text('MODEL'), 'Names of disk models (default: all)'),
+    details: { ...DETAILS_OPTION, help: 'Show the limits and sources of every disk, as for those that you name' },
   },
-  run: async ({ model: names, json }, context) => {
+  run: async ({ model: names, json, details }, context) => {
     const areNamed = names.length > 0;
     const disks = (areNamed ? names.map(findDiskModel) : DISK_MODELS).map(diskOf);
-    await print({ schemaVersion: 1, kind: 'disks', disks }, { json }, context, { details: areNamed });
+    await print({ schemaVersion: 1, kind: 'disks', disks }, { json }, context, { details: details || areNamed });
     return EXIT.done;
   },
 });

@@ -8,7 +8,7 @@ import { option, text, toggle, wholeNumber } from '../../tasks/options.ts';
 import { bisectCodeOf } from '../bisect.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { writes, outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, extentOf, print } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, savePage } from '../print.ts';
 
 export const gateCommand = defineCommand({
   name: 'gate',
@@ -28,7 +28,7 @@ export const gateCommand = defineCommand({
       'Compare the baseline with itself in N gates, and count the failures',
     ),
     bisect: toggle('--bisect', 'Exit as git bisect run expects: 1 if a metric is worse, 125 if this build cannot tell'),
-    report: outputFile('--report', 'Write a page with each change and its interval to this new file'),
+    report: REPORT_OPTION,
     junit: outputFile('--junit', 'Write the result to this new file as JUnit XML'),
     markdown: outputFile('--markdown', 'Write the result to this new file as a table for a pull request'),
     history: writes('lines', option('--history', text('FILE'), 'Append the result to this file as one line of JSON')),
@@ -45,7 +45,7 @@ export const gateCommand = defineCommand({
         throw new UsageError('--self-test says nothing about a commit: remove either --self-test or --bisect');
       const result = await selfTest(args.selfTest, args, context, record);
       await print(result, args, context);
-      if (args.report !== undefined) await context.save('--report', args.report, await render(result, 'html'));
+      await savePage(result, args, context);
       return exitCodeOf(result.verdict, context.signal.aborted);
     }
     const document = await gateTask(args.bisect ? { ...args, explain: args.explain ?? false } : args, context);
@@ -54,7 +54,7 @@ export const gateCommand = defineCommand({
     if (args.markdown !== undefined)
       await context.save('--markdown', args.markdown, await render(document, 'markdown'));
     await record(document);
-    if (args.report !== undefined) await context.save('--report', args.report, await render(document, 'html'));
+    await savePage(document, args, context);
     if (args.bisect && !document.partial) return bisectCodeOf(document);
     return exitCodeOf(document.verdict, document.partial);
   },

@@ -4,7 +4,6 @@ import { serializeModel } from '../../../common/disk-models/index.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { hostTree, modelFromProbe, probedDirectory, recordFacts } from '../../probe/index.ts';
-import { render } from '../../report/index.ts';
 import { faultOf } from '../../results/run/index.ts';
 import { probesOf } from '../../store/bundles.ts';
 import { addToHistory, historyWith } from '../../store/probe-history.ts';
@@ -12,7 +11,7 @@ import { option, text, wholeNumber } from '../../tasks/options.ts';
 import { PROBE_OPTIONS, probedPaths, probeTask } from '../../tasks/probe.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { writes, outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, extentOf, print } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, savePage } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
 
 /** The minute of a default probe, and its start. */
@@ -44,7 +43,7 @@ export const probeCommand = defineCommand({
       'directory',
       option('--history', text('DIRECTORY'), 'Store the probe in this directory and show earlier ones of the disk'),
     ),
-    report: outputFile('--report', 'Write an HTML page with charts to this new file'),
+    report: REPORT_OPTION,
     saveModel: outputFile('--save-model', 'Write a disk model for --disk-model to this new file'),
     recordFacts: outputFile(
       '--record-facts',
@@ -62,7 +61,9 @@ export const probeCommand = defineCommand({
       return EXIT.done;
     }
     if (args.saveModel !== undefined && paths.length !== 1) throw new UsageError('--save-model needs exactly one path');
-    await pause(context.clock, args.turn * (args.durationS ?? TURN_S) * 1_000, signal);
+    const waitS = args.turn * (args.durationS ?? TURN_S);
+    if (waitS > 0) context.progress.update({ phase: 'waiting for its turn', elapsedS: 0, leftS: waitS });
+    await pause(context.clock, waitS * 1_000, signal);
     signal.throwIfAborted();
     const failures: OperationError[] = [];
     const keeper = probeKeeper(context, args.history);
@@ -81,10 +82,7 @@ export const probeCommand = defineCommand({
     await print(args.json ? result : { ...result, history }, args, context, extent);
     await keeper.end(args.history === undefined ? probes : []);
     if (args.history !== undefined) await addToHistory(args.history, probes);
-    if (args.report !== undefined) {
-      await context.save('--report', args.report, await render({ ...result, history }, 'html'));
-      if (!args.quiet) stderr.write(`wrote ${args.report}\n`);
-    }
+    await savePage({ ...result, history }, args, context);
     if (args.saveModel !== undefined) {
       await context.save('--save-model', args.saveModel, serializeModel(modelFromProbe(probes[0]!, args.saveModel)));
       if (!args.quiet) stderr.write(`wrote ${args.saveModel}\n`);

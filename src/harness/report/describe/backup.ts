@@ -1,18 +1,19 @@
 /** Each backup with its verdict, its figures and the objects in it. */
 import { formatCount } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, table } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
+import type { ReportOptions, ResultOf } from '../result.ts';
 import { ifKnown } from './parts.ts';
 import { sum } from '../../results/stats/index.ts';
 
 /** Kinds of objects that are listed. The others are added up. */
 const LISTED_KINDS = 10;
 
-export function describeBackup(backup: ResultOf<'backup'>): Blocks {
+export function describeBackup(backup: ResultOf<'backup'>, { details }: ReportOptions = {}): Blocks {
   const { files } = backup;
+  const listed = details ? Infinity : LISTED_KINDS;
   const each = files.map(({ file, verdict, text, revision, hash = '', kinds = [] }) => {
-    const others = kinds.slice(LISTED_KINDS);
-    const rows = kinds.slice(0, LISTED_KINDS).map(({ name, count }) => [name, formatCount(count)]);
+    const others = kinds.slice(listed);
+    const rows = kinds.slice(0, listed).map(({ name, count }) => [name, formatCount(count)]);
     if (others.length > 0) {
       rows.push([`${others.length} other kinds`, formatCount(sum(others, ({ count }) => count))]);
     }

@@ -9,6 +9,7 @@ import {
   detail,
   facts,
   folded,
+  inShort,
   type Item,
   list,
   MARKS,
@@ -17,13 +18,15 @@ import {
   section,
   table,
 } from '../blocks.ts';
+import type { ReportOptions } from '../result.ts';
 import { AND, OR, byPercentile, ifKnown, joined, machineFacts, machineText, percentiles, runAgain } from './parts.ts';
+import { describeProbe } from './probe.ts';
 import { probeReasons } from './probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { settingsSection } from './settings.ts';
 
-export function describeFleet(fleet: Fleet): Blocks {
+export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Blocks {
   const { hosts, storageClasses } = fleet;
   const measured = hosts.filter(hasProbe);
   const latencies = measured.map(({ host, probe }) => ({ label: host, latency: judgedLatency(probe) }));
@@ -34,6 +37,7 @@ export function describeFleet(fleet: Fleet): Blocks {
       facts(machineFacts(probe.environment)),
     ]),
   );
+  const roundTrips = section('Round trips between the hosts', table(roundTripTable(fleet)));
   const classCount = hosts.length === 1 ? '1 StorageClass' : `${hosts.length} StorageClasses`;
   return [
     answer({
@@ -58,7 +62,8 @@ export function describeFleet(fleet: Fleet): Blocks {
     ),
     byPercentile('fleet-fsync', 'Sync latency by percentile', 'How long the syncs of each disk take.', latencies),
     settingsSection(fleet.timeouts),
-    detail(section('Round trips between the hosts', table(roundTripTable(fleet)))),
+    details ? roundTrips : detail(roundTrips),
+    details === true && inShort(measured.map(({ host, probe }) => section(host, describeProbe(probe, { details })))),
     section('Each disk', each),
     runAgain(fleet.command),
   ];

@@ -116,7 +116,7 @@ export function settingsToPaste(plan: Plan): Blocks {
 
 /** A summary has no section, so that the commands count among its lines. */
 export function volumeCheck({ command = 'etcdmark plan' }: Plan, isSummary = false): Blocks {
-  const save = `${withOptions(command, { '--output': false, '--force': false, '--format': false, '--details': false, '--quiet': false, '--json': true })} > plan.json`;
+  const save = `${withOptions(command, { '--output': false, '--report': false, '--force': false, '--format': false, '--details': false, '--quiet': false, '--json': true })} > plan.json`;
   const title = 'Check each volume before etcd uses it';
   const commands = [save, 'etcdmark probe /var/lib/etcd --plan plan.json --require-mount'];
   return isSummary ? [`${title}:`, ...commands].map((text) => line(text)) : section(title, paste(commands.join('\n')));

@@ -1,0 +1,297 @@
+/** `etcdmark fleet probe`: tests the disks of all members of a cluster, each on its own host. */
+import { UsageError } from '../../../common/base/errors.ts';
+import { EXIT } from '../../../common/platform/process.ts';
+import { chosenIn, type Plan, plannedSize } from '../../capacity/index.ts';
+import {
+  admissionText,
+  classesDocument,
+  fleetDocument,
+  MOUNT,
+  parseNodeSelector,
+  printedClassJobs,
+  probeClasses,
+  probeFleet,
+  standaloneJob,
+  startOnNodes,
+  yamlOf,
+  type Fleet,
+  type FleetEnvironment,
+  type FleetLimits,
+  type StartedAgents,
+} from '../../fleet/index.ts';
+import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
+import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
+import { upgradedHost } from '../../store/upgrade.ts';
+import { commandText } from '../../tasks/context.ts';
+import {
+  givenFlags,
+  grouped,
+  listOption,
+  oneOf,
+  option,
+  milliseconds,
+  measuredSeconds,
+  text,
+  toggle,
+  wholeNumber,
+  type Values,
+} from '../../tasks/options.ts';
+import { ACCEPTANCE_OPTIONS, readPlan } from '../../tasks/plan-file.ts';
+import { STRICT_OPTION } from '../../tasks/limit-option.ts';
+import { PROBED_CLUSTER } from '../../tasks/probe.ts';
+import { describedLoad } from '../../tasks/probed-load.ts';
+import { type ClusterArguments, isCount, OF_LOAD, without } from '../../tasks/your-cluster.ts';
+import {
+  assertPlace,
+  CLASS_OPTIONS,
+  EXECUTABLE_OPTION,
+  KUBERNETES_OPTIONS,
+  kubernetesOptions,
+  probeFlags,
+  startOnHosts,
+  usualVolumeBytes,
+} from '../../tasks/remote-hosts.ts';
+import { defineCommand, exitCodeOf, type CommandContext, type GLOBAL_OPTIONS } from '../command.ts';
+import { DETAILS_OPTION, print, REPORT_OPTION, savePage } from '../print.ts';
+import { probeKeeper } from '../probe-keeper.ts';
+import { definedOf } from '../../../common/base/defined.ts';
+
+const OPTIONS = {
+  path: option(
+    'path',
+    text('PATH'),
+    'The directory for etcd’s data on every host (default: that of its etcd, or /var/lib/etcd)',
+  ),
+  hosts: option('--hosts', text('HOST,...'), 'Hosts to measure over ssh, as you would name them to ssh'),
+  kubernetes: toggle('--kubernetes', 'Measure the control-plane nodes of a Kubernetes cluster, with kubectl'),
+  ...ACCEPTANCE_OPTIONS,
+  ...PROBED_CLUSTER,
+  // Earlier releases had the selector under this name.
+  nodes: {
+    ...PROBED_CLUSTER.nodes,
+    isForOthers: () => false,
+    read: (texts: readonly string[]) => (isCount(texts[0] ?? '0') ? PROBED_CLUSTER.nodes.read(texts) : texts[0]),
+  },
+  budget: option(
+    '--budget',
+    { placeholder: 'BUDGET', parse: parseBudget },
+    'Limit for the p99 of fsync, as for etcdmark probe',
+    WAL_BUDGETS.etcd.name,
+  ),
+  strictCommits: STRICT_OPTION,
+  warnAboveMs: option(
+    '--warn-above-ms',
+    milliseconds,
+    'Warn about a disk that is within the budget, but has a higher p99',
+    String(WAL_BUDGETS.etcd.p99Ms),
+  ),
+  accept: toggle(
+    '--accept',
+    'Exit with 0 although a disk is too slow, unless another is inconclusive or was not measured',
+  ),
+  durationS: option('--duration', measuredSeconds, 'Longest time for each disk, such as 30s'),
+  allAtOnce: toggle(
+    '--all-at-once',
+    'Probe all disks at the same time and find hosts that share one storage backend; refused where etcd runs',
+  ),
+  sudo: toggle('--sudo', 'Run the probe with sudo on the hosts'),
+  peerPort: option(
+    '--peer-port',
+    wholeNumber(1, 65_535),
+    'Port on which the members reach each other, for the round trips',
+    '2380',
+  ),
+  executable: EXECUTABLE_OPTION,
+  ...grouped('With --kubernetes', {
+    ...KUBERNETES_OPTIONS,
+    nodeSelector: option(
+      '--node-selector',
+      text('LABEL'),
+      'Select the nodes by a label (default: the role etcd, or else control-plane)',
+    ),
+    distribution: option(
+      '--distribution',
+      oneOf(DISTRIBUTION_IDS, 'NAME'),
+      `Gives the directory and the SELinux type: ${DISTRIBUTION_IDS.join(', ')} (default: as the nodes tell)`,
+    ),
+    tolerate: listOption('--tolerate', text('TAINT'), 'Also use nodes with this taint'),
+    ...CLASS_OPTIONS,
+    printYaml: toggle('--print-yaml', 'Print a Job to apply yourself, and measure nothing'),
+  }),
+  details: { ...DETAILS_OPTION, help: 'Also show the round trips, and each disk in full' },
+  report: REPORT_OPTION,
+};
+
+type FleetArguments = Omit<Values<typeof OPTIONS>, 'nodes'> & ClusterArguments & Values<typeof GLOBAL_OPTIONS>;
+
+export const fleetProbeCommand = defineCommand({
+  name: 'fleet probe',
+  summary: 'Test the disks of all members of a cluster, each on its own host',
+  examples: [
+    [
+      'fleet probe --hosts node-1,node-2,node-3',
+      'Three hosts over ssh, one after another; also safe on a running cluster',
+    ],
+    [
+      'fleet probe --hosts node-1,node-2,node-3 --all-at-once',
+      'New hosts: also find those that share one storage backend',
+    ],
+    [
+      'fleet probe /data/etcd --hosts node-1,node-2 --sudo --report fleet.html',
+      'Another directory, as root, with a page',
+    ],
+    ['fleet probe --kubernetes --storage-class gp3,io2', 'Which StorageClass to use for a hosted control plane'],
+  ],
+  options: OPTIONS,
+  common: ['--hosts', '--kubernetes', '--storage-class', '--plan', '--sudo', '--duration', '--details', '--report'],
+  run: async ({ nodes, ...given }, context) => {
+    const args = typeof nodes === 'string' ? { ...given, nodes: undefined, nodeSelector: nodes } : { ...given, nodes };
+    const { clock, stdout } = context;
+    assertCombination(args, context);
+    if (typeof nodes === 'string' && !args.kubernetes && !context.presetFlags?.includes('--nodes')) {
+      context.stderr.write(`etcdmark: --nodes ${nodes} is not used without --kubernetes: for a size, give a number\n`);
+    }
+    if (args.storageClasses.length > 0) return qualifyClasses(args, context);
+    if (args.printYaml) {
+      const refusal = (flag: string): string =>
+        `${flag} has no effect on the printed Job, which spares a running etcd: remove it`;
+      stdout.write(printedJob(without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, refusal)));
+      return EXIT.done;
+    }
+    const options = probeOptions(args, context);
+    const startedAt = new Date(clock.wallMs()).toISOString();
+    const path = args.kubernetes ? MOUNT : args.path;
+    const { agents, failed, close } = args.kubernetes
+      ? await startPods(args, context)
+      : await startOnHosts(args, context);
+    try {
+      const probe = { path, requireMount: args.requireMount, ...options };
+      return await measureAndPrint(args, context, startedAt, async (environment, limits) => {
+        const plan = { probe, allAtOnce: args.allAtOnce, peerPort: args.peerPort };
+        const measurement = await probeFleet(agents, plan, environment);
+        return fleetDocument({ ...measurement, hosts: [...measurement.hosts.map(upgradedHost), ...failed] }, limits);
+      });
+    } finally {
+      await close();
+    }
+  },
+});
+
+function probeOptions(args: FleetArguments, context: CommandContext): Omit<ProbeOptions, 'path'> {
+  const { budget, strictCommits, durationS } = args;
+  return { budget, isStrict: strictCommits, ...describedLoad(args, context), ...definedOf({ durationS }) };
+}
+
+async function qualifyClasses(given: FleetArguments, context: CommandContext): Promise<number> {
+  const args = without(given, ['peerRttMs'], context, (flag) => notForClasses(flag, ALTERNATIVES));
+  // Also for the printed Jobs: a wrong profile should show here, and not in the log of a pod.
+  const probe = probeOptions(args, context);
+  const plan = args.plan === undefined ? undefined : readPlan(args.plan, context);
+  const claims = {
+    ...kubernetesOptions(args, context),
+    classes: args.storageClasses,
+    volumeBytes: args.volumeBytes ?? (plan && orderedBytes(plan)) ?? usualVolumeBytes(probe.database?.quotaBytes),
+    nodes: args.nodeSelector === undefined ? [] : parseNodeSelector(args.nodeSelector),
+    tolerated: args.tolerate,
+  };
+  if (args.printYaml) {
+    context.stdout.write(printedClassJobs(claims, probeFlags(args), args.durationS));
+    return EXIT.done;
+  }
+  const startedAt = new Date(context.clock.wallMs()).toISOString();
+  return measureAndPrint(args, context, startedAt, async (environment, limits) => {
+    const classes = await probeClasses(claims, probe, environment);
+    return classesDocument(classes.map(upgradedHost), claims.volumeBytes, limits);
+  });
+}
+
+/** The size of the disk to take, because its speed may need more than the data does. */
+function orderedBytes(plan: Plan): number {
+  const chosen = chosenIn(plan);
+  return chosen === undefined ? plannedSize(plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;
+}
+
+/** Resolves to the exit code. */
+async function measureAndPrint(
+  args: FleetArguments,
+  context: CommandContext,
+  startedAt: string,
+  measure: (environment: FleetEnvironment, limits: FleetLimits) => Promise<Fleet>,
+): Promise<number> {
+  const { clock, signal, progress } = context;
+  const keeper = probeKeeper(context);
+  const measured = await measure(
+    { clock, signal, progress, onPartial: keeper.soFar },
+    { warnAboveMs: args.warnAboveMs, accepted: args.accept },
+  );
+  const fleet = { ...measured, startedAt, command: commandText(context.argv) };
+  await print(fleet, args, context, { details: args.details });
+  await keeper.end(fleet.hosts.flatMap(({ probe }) => probe ?? []));
+  await savePage(fleet, args, context);
+  if (fleet.hosts.every(({ probe }) => probe === undefined) && !signal.aborted) return EXIT.couldNot;
+  return exitCodeOf(fleet.accepted === true ? 'pass' : fleet.verdict, signal.aborted);
+}
+
+/** Throws UsageError for options that contradict each other. */
+function assertCombination(args: FleetArguments, { presetFlags = [] }: CommandContext): void {
+  const { kubernetes, printYaml, storageClasses } = args;
+  if (storageClasses.length > 0) {
+    const found = againstClasses(args).find(([flag, isGiven]) => isGiven && !presetFlags.includes(flag));
+    if (found !== undefined) throw new UsageError(notForClasses(found[0], found[2]));
+  } else if (args.volumeBytes !== undefined && !presetFlags.includes('--volume-size')) {
+    throw new UsageError('--volume-size is the size of a claim: add --storage-class NAME, or remove --volume-size');
+  }
+  assertPlace(args, givenFlags(OPTIONS, args, 'storageClasses', 'tolerate', 'printYaml'));
+  if (printYaml && args.plan !== undefined)
+    throw new UsageError('a printed Job cannot read --plan: remove it, or --print-yaml');
+  if (kubernetes && args.requireMount)
+    throw new UsageError('in a pod every volume is a mount of its own: remove --require-mount');
+  if (kubernetes && args.sudo) throw new UsageError('--sudo has no effect with --kubernetes: remove it');
+}
+
+const ALTERNATIVES = 'classes are alternatives, not members of one cluster';
+const NEW_VOLUME = 'each class gets a new volume in a pod';
+
+function againstClasses(args: FleetArguments): [flag: string, isGiven: boolean, because: string][] {
+  return [
+    [`the path ${args.path}`, args.path !== undefined, NEW_VOLUME],
+    ['--hosts', args.hosts !== undefined, NEW_VOLUME],
+    ['--distribution', args.distribution !== undefined, NEW_VOLUME],
+    ['--executable', args.executable !== undefined, 'the pods run the program of --image'],
+    ['--all-at-once', args.allAtOnce, 'classes that share a backend would slow each other down'],
+    ['--peer-port', args.peerPort !== OPTIONS.peerPort.read([]), ALTERNATIVES],
+  ];
+}
+
+function notForClasses(flag: string, because: string): string {
+  return `--storage-class and ${flag} cannot be combined: remove ${flag}, because ${because}`;
+}
+
+function startPods(args: FleetArguments, context: CommandContext): Promise<StartedAgents> {
+  const { path, nodeSelector, tolerate, distribution } = args;
+  context.progress.update({ phase: 'starting a pod on each node', elapsedS: 0 });
+  return startOnNodes({
+    ...kubernetesOptions(args, context),
+    selector: nodeSelector,
+    path,
+    distribution,
+    tolerated: tolerate,
+  });
+}
+
+function printedJob(args: FleetArguments): string {
+  const { image, path, distribution, tolerate, nodeSelector, namespace = 'NAMESPACE' } = args;
+  const nodes = nodeSelector === undefined ? undefined : parseNodeSelector(nodeSelector);
+  const job = standaloneJob(
+    { image, path, distribution, nodes, tolerated: tolerate },
+    probeFlags(args),
+    args.durationS,
+  );
+  const notes = [
+    admissionText(namespace, distribution === 'openshift'),
+    'Set completions and parallelism to the number of nodes that run etcd. Each result names its node:',
+    'if one is named twice, another was cordoned, tainted or down.',
+    'Read the results: kubectl logs --selector app.kubernetes.io/instance=etcdmark-probe --container probe',
+  ];
+  return yamlOf(notes, [job]);
+}
