@@ -3,6 +3,7 @@ import { createWriteStream, mkdtempSync, readdirSync, readFileSync, rmSync, stat
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -159,7 +160,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'members that begin with a backup', () =>
 
   it('leave no copy after kill -9', async () => {
     const args = ['assess', dataRoot, '--snapshot', PACKED, '--output', join(folder, 'runs')];
-    const child = execa(process.execPath, [compiledEntry('main.js').pathname, ...args], { reject: false });
+    const child = execa(process.execPath, [fileURLToPath(compiledEntry('main.js')), ...args], { reject: false });
     const copies = (): string[] => readdirSync(dataRoot).filter((name) => name.startsWith('etcdmark-'));
     await expect.poll(() => copies().some((name) => readdirSync(join(dataRoot, name)).includes('db'))).toBe(true);
     child.kill('SIGKILL');
