@@ -72,14 +72,23 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
     signal.throwIfAborted();
     // PATH may have the tools.
     if (existsSync(binary)) return binary;
-    // fetch tells the reason only as the cause.
-    const reason = errorMessage(error instanceof TypeError && error.cause !== undefined ? error.cause : error);
-    const proxy = PROXY_VARIABLES.find((variable) => process.env[variable]);
+    const isUsed = (variable: string): boolean => url.startsWith('https') || /^http_/i.test(variable);
+    const proxy = PROXY_VARIABLES.filter(isUsed).find((variable) => process.env[variable]);
     const how = proxy === undefined ? '' : ` (${proxy} is set)`;
-    throw new OperationError(withoutSecrets(`cannot download ${archiveUrl}${how}: ${reason}: ${instead}`));
+    throw new OperationError(withoutSecrets(`cannot download ${archiveUrl}${how}: ${reasonText(error)}: ${instead}`));
   } finally {
     work?.remove();
   }
+}
+
+/** `fetch` tells the reason only as a cause, and the refusal of a proxy as the cause of that. */
+function reasonText(error: unknown): string {
+  if (error instanceof Error && !(error instanceof OperationError) && error.cause !== undefined)
+    return reasonText(error.cause);
+  const text = errorMessage(error);
+  const status = /^Proxy [\w ]+\((\d{3})\)/.exec(text)?.[1];
+  if (status === undefined) return text;
+  return `the proxy answered ${status}${status === '407' ? ', so its address lacks a valid user and password' : ''}`;
 }
 
 /** Node's own `fetch` ignores the proxy variables. */

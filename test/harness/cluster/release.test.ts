@@ -88,6 +88,32 @@ describe('a released etcd', () => {
     expect(asked).toEqual(new Array(2).fill(`Basic ${btoa('al:hunter2')}`));
   });
 
+  it.each([
+    [
+      'http',
+      407,
+      /\(http_proxy is set\): the proxy answered 407, so its address lacks a valid user and password: give/,
+    ],
+    ['https', 407, /\(https_proxy is set\): the proxy answered 407, so/],
+    ['https', 403, /the proxy answered 403: give the path/],
+  ])('names the answer of a proxy for %s: %i', async (scheme, status, words) => {
+    const proxy = createServer((_, response) => response.writeHead(status).end());
+    proxy.on('connect', (_, socket) => socket.end(`HTTP/1.1 ${status} Refused\r\n\r\n`));
+    await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      vi.stubEnv('no_proxy', '127.0.0.1');
+      proxy.close();
+    });
+    vi.stubEnv('no_proxy', 'other.invalid');
+    vi.stubEnv(`${scheme}_proxy`, `al:hunter2@127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+    const url = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const options = { folder: join(work, 'kept'), url, signal: new AbortController().signal, onDownload: () => {} };
+    const text = await releasedEtcd('9.9.5', options).catch(String);
+    expect(text).toMatch(words);
+    expect(text).not.toContain('hunter2');
+  });
+
   it('is refused if its archive is damaged or missing', async () => {
     await expect(get('9.9.8')).rejects.toThrow('does not match SHA256SUMS: give the path of an etcd 9.9.8 binary');
     await expect(get('9.9.7')).rejects.toThrow('SHA256SUMS answered 404: give the path of an etcd 9.9.7 binary');
