@@ -105,6 +105,18 @@ describe('without a probe', () => {
     });
   });
 
+  it.each([
+    ['only reads after its preload', 'get pods', {}, 'pass'],
+    ['writes without a sync', 'update pods', {}, 'inconclusive'],
+    ['reads from a member without metrics', 'list pods', { unseenMembers: ['m2'] }, 'inconclusive'],
+  ])('a load that %s', (_, name, unseen, verdict) => {
+    const idle = { walFsyncMs: bucketed({}), backendCommitMs: bucketed({}) };
+    const server = { ...idle, members: [{ name: 'm1', ...idle }], ...unseen };
+    const audit = { ...CLEAN_AUDIT, acknowledgedWrites: 500 };
+    const load = run({ server, audit, operations: { [name]: run({}).total } });
+    expect([load.verdict, assessmentDecision([load]).verdict]).toEqual([verdict, 'inconclusive']);
+  });
+
   it('a load that wrote nothing does not pass the disk', () => {
     const reads = run({ server: { walFsyncMs: bucketed({}) }, audit: { ...CLEAN_AUDIT, acknowledgedWrites: 0 } });
     expect([reads.verdict, assessmentDecision([reads]).verdict]).toEqual(['pass', 'inconclusive']);

@@ -88,9 +88,20 @@ function elections(run: MeasuredRun): RunRuling[] {
   ];
 }
 
-function unseenMembers({ server, audit }: MeasuredRun): RunRuling[] {
+/** The classes of requests that make etcd sync nothing. Source: workload/read-models.ts and apiserver-models.ts. */
+const READS = /^(?:get|list|list-keys|count|revision|watch|status|health)(?: |$)/;
+
+/** The audit also counts the writes of the preload, which come before the first reading of the metrics. */
+function hasNoSyncsToShow({ operations, server, audit }: MeasuredRun): boolean {
+  const sent = Object.entries(operations).filter(([, { scheduled }]) => scheduled > 0);
+  const onlyReads = sent.length > 0 && sent.every(([name]) => READS.test(name));
+  return audit?.acknowledgedWrites === 0 || (onlyReads && (server.members?.length ?? 0) > 0);
+}
+
+function unseenMembers(run: MeasuredRun): RunRuling[] {
+  const { server } = run;
   const { unseenMembers: members = [] } = server;
-  const isBlind = !isMeasured(server.walFsyncMs) && audit?.acknowledgedWrites !== 0;
+  const isBlind = !isMeasured(server.walFsyncMs) && !hasNoSyncsToShow(run);
   if (members.length === 0 && !isBlind) return [];
   const wereSeen = !isBlind && members.every((name) => server.members?.some((one) => one.name === name));
   return [{ id: wereSeen ? 'metrics-end' : 'no-metrics', metric: UNSEEN_METRIC, verdict: 'inconclusive', members }];
