@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { definedOf } from '../base/defined.ts';
 import { errorMessage, UsageError } from '../base/errors.ts';
+import { mistakeText } from '../base/schema-mistakes.ts';
 import { findDiskModel } from './catalogue.ts';
 import type { DiskModel } from './model.ts';
 
@@ -65,7 +66,7 @@ export function parseModel(text: string, name: string): DiskModel {
   } catch {
     throw new UsageError(`${name} is not a disk model: use a file that probe --save-model wrote`);
   }
-  const result = ModelFileSchema.safeParse(value);
+  const result = ModelFileSchema.safeParse(value, { error: mistakeText });
   if (!result.success) {
     const [issue] = result.error.issues;
     const where = issue?.path.map(String).join('.') ?? '';

@@ -1,6 +1,7 @@
 /** The files of a gate: what it compares, and which regressions are accepted. */
 import { z } from 'zod';
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
+import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { formatShare } from '../results/run/index.ts';
 import {
   defaultEffectOf,
@@ -108,7 +109,7 @@ export function acceptRegressions(rules: readonly Rule[], data: unknown, file: s
 
 function parse<Schema extends z.ZodType>(schema: Schema, data: unknown, file: string): z.infer<Schema> {
   if (data === null) throw new UsageError(`${file} is empty: begin it with schemaVersion: 1`);
-  const parsed = schema.safeParse(data);
+  const parsed = schema.safeParse(data, { error: mistakeText });
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0]!;
   const place = issue.path.length === 0 ? '' : `${issue.path.map(String).join('.')}: `;

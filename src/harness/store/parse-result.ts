@@ -37,7 +37,7 @@ function asStored(json: string, name: string): Result {
   // A stored run can have hundreds of MB, so it is parsed only once.
   if (/^\{\s*"schemaVersion": ?\d+,\s*"kind": ?"run"/.test(json)) return parseRun(json, name);
   const fields = outline(json);
-  const { kind = 'run' } = fields;
+  const kind = fields['kind'] ?? 'run';
   // A profile is printed in the form of its file, which has no kind.
   if (!('kind' in fields) && 'description' in fields && 'phases' in fields) {
     return asStored(JSON.stringify({ ...fields, kind: 'profile' }), name);

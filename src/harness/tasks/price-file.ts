@@ -1,6 +1,7 @@
 /** The user's own prices of disks. They replace the list prices, so that two currencies or regions are never compared. */
 import { z } from 'zod';
 import { nearest, UsageError } from '../../common/base/errors.ts';
+import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { DISK_MODELS, isUnlisted, type PriceList } from '../../common/disk-models/index.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
 import { readUserYaml } from '../../common/platform/user-file.ts';
@@ -17,9 +18,9 @@ const PriceSchema = z
   .refine((price) => Object.keys(price).length > 0, 'give perVolume, perGiB, perIops or perMiBPerS');
 
 const PriceFileSchema = z.strictObject({
-  currency: z.string().default('USD'),
+  currency: z.string().min(1).default('USD'),
   region: z.string().optional(),
-  asOf: z.coerce.string().optional(),
+  asOf: z.union([z.string(), z.number().transform(String)]).optional(),
   disks: z.record(z.string(), PriceSchema),
 });
 
@@ -30,7 +31,7 @@ function plannedName(name: string): string {
 }
 
 export function readPrices(path: string): PriceList {
-  const parsed = PriceFileSchema.safeParse(readUserYaml(path, '--prices'));
+  const parsed = PriceFileSchema.safeParse(readUserYaml(path, '--prices'), { error: mistakeText });
   if (parsed.success) {
     const disks = Object.entries(parsed.data.disks).map(([name, price]) => [plannedName(name), price] as const);
     return { ...parsed.data, disks: Object.fromEntries(disks), sources: [`Prices: ${path}`] };

@@ -1,6 +1,7 @@
 /** The format of a profile: its schema, and one-line errors for profiles that do not match it. */
 import { z } from 'zod';
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
+import { isEmptyValue, mistakeText } from '../../common/base/schema-mistakes.ts';
 import { DURATION_MS, NUMBER, parseInUnit, RATE_PER_S, SHARE } from '../../common/base/units.ts';
 import { SourceSchema } from './models.ts';
 import { fillParameters, isRecord, type Mistake, ParametersSchema, REFERENCE } from './parameters.ts';
@@ -225,7 +226,7 @@ export function profileMistakes(written: unknown): readonly Mistake[] {
 }
 
 function schemaMistakes(data: unknown): readonly Mistake[] {
-  const issues = (ProfileSchema.safeParse(data, { error: unknownKeysText }).error?.issues ?? []).map(mostRelevant);
+  const issues = (ProfileSchema.safeParse(data, { error: issueText }).error?.issues ?? []).map(mostRelevant);
   const unknown = issues.filter((issue) => issue.code === 'unrecognized_keys');
   // A misspelt key causes two errors: one unknown key and one missing key. The unknown key explains both.
   const others = issues.filter(
@@ -256,6 +257,7 @@ function describeIssue(issue: Issue, data: unknown): string {
 }
 
 function describeValue(value: unknown): string {
+  if (isEmptyValue(value)) return 'is empty';
   return value === undefined ? 'missing' : `unknown value ${JSON.stringify(value)}`;
 }
 
@@ -272,8 +274,8 @@ function relevanceOf(issue: Issue): number {
 }
 
 /** Only while zod parses does an issue know its object, and so the keys that are allowed. */
-function unknownKeysText(issue: z.core.$ZodRawIssue): string | undefined {
-  if (issue.code !== 'unrecognized_keys' || !(issue.inst instanceof z.ZodObject)) return undefined;
+function issueText(issue: z.core.$ZodRawIssue): string {
+  if (issue.code !== 'unrecognized_keys' || !(issue.inst instanceof z.ZodObject)) return mistakeText(issue);
   const unknown = issue.keys.map((key) => `"${key}"`).join(', ');
   return `unknown key ${unknown}; allowed: ${Object.keys(issue.inst.shape).join(', ')}`;
 }

@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
+import { mistakeText } from '../../../common/base/schema-mistakes.ts';
 import { type Probe, PROBE_SCHEMA_VERSION, ProbeSchema, type Warning } from './probe.ts';
 import { type Run, RUN_SCHEMA_VERSION, RunSchema } from './run.ts';
 
@@ -63,7 +64,7 @@ export function parseDocument<T>(text: string, name: string, format: Format<T>):
       `${name} has version ${version} of the ${format.kind} document, but this etcdmark reads only up to version ${format.version}; use a newer etcdmark`,
     );
   }
-  const result = format.schema.safeParse(document);
+  const result = format.schema.safeParse(document, { error: mistakeText });
   if (!result.success)
     throw new UsageError(`${name} is not a valid ${format.kind} document: ${describe(result.error)}`);
   return result.data;

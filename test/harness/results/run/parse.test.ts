@@ -42,7 +42,7 @@ describe('parseRun', () => {
     [changed({ schemaVersion: 2 }), /has version 2 .* reads only up to version 1; use a newer etcdmark/],
     [changed({ schemaVersion: 0 }), /schemaVersion must be a positive whole number/],
     [changed({ schemaVersion: '1' }), /schemaVersion must be a positive whole number/],
-    [changed({ seed: 'x' }), /seed: invalid input: expected (number|int)/],
+    [changed({ seed: 'x' }), /seed: write a (whole )?number/],
     [changed({ total: {}, seed: -1 }), /and \d+ more/],
   ])('refuses %.40s with an error of one line', (bad, message) => {
     expect(() => parseRun(bad, 'run.json')).toThrow(UsageError);
