@@ -43,6 +43,8 @@ export class Collection {
   readonly #own = new Tally();
   readonly #reports = new Tally();
   readonly #reporters = new Map<string, Reporter & { readonly index: number }>();
+  /** The hosts that wait for an etcd, or have one ready. */
+  readonly #servers = new Set<string>();
 
   constructor(period: Period) {
     this.#period = period;
@@ -68,8 +70,14 @@ export class Collection {
 
   addReport(line: Line & { readonly happening: Happening }, isRough: boolean): void {
     const { whence, atMs, happening } = line;
-    if (firstWriterOf(this.#seenReports, line, 0, () => true) !== undefined) return;
-    const key = JSON.stringify([whence.file, whence.origin, isRough]);
+    const { wait } = happening;
+    // Servers that start together log the same in the same second.
+    const entry = wait
+      ? { ...line.entry, message: `${wait.host} ${happening.kind} ${line.entry.message}` }
+      : line.entry;
+    if (firstWriterOf(this.#seenReports, { ...line, entry }, 0, () => true) !== undefined) return;
+    if (wait !== undefined && wait.awaited !== 'kubernetes') this.#servers.add(wait.host);
+    const key = JSON.stringify([whence.file, whence.origin ?? (wait && whence.place), isRough, whence.runBy]);
     const index = this.#reporters.size;
     if (!this.#reporters.has(key) && index < MOST_REPORTERS) this.#reporters.set(key, { whence, isRough, index });
     const reporter =
@@ -95,6 +103,9 @@ export class Collection {
       const { whence, isRough } = reporters[counted.writer]!;
       // In an unknown zone, a start or a stop would be hours beside etcd's own.
       if (isRough && ['stop', 'unit-start'].includes(counted.longest.kind)) return [];
+      // An agent waits too, but has no etcd.
+      const host = counted.longest.wait?.host;
+      if (host !== undefined && !this.#servers.has(host) && !this.writers.has(host)) return [];
       const placed = (ms: number): number => (isRough && nearMs > 0 ? inYearOf(ms, nearMs) : ms);
       const [fromMs, toMs] = [placed(counted.fromMs), placed(counted.toMs)];
       if (!this.#isInPeriod(fromMs) && !this.#isInPeriod(toMs)) return [];

@@ -1,5 +1,5 @@
 /** Finds etcd in one file, or in one section of a file, and passes on its lines and what others report of it. */
-import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
+import type { EventKind, Happening, Wait } from '../../results/diagnosis/events.ts';
 import { authorOf } from './authors.ts';
 import { UNDATED_MS, type Collection, type Line } from './collection.ts';
 import { textOf } from './fields.ts';
@@ -7,6 +7,7 @@ import { entryOf, type Entry } from './formats.ts';
 import { happeningOf, rancherOf } from './messages.ts';
 import { reportOf } from './reports.ts';
 import { lastTimeOf } from './times.ts';
+import { waitOf, type WaitLine } from './waits.ts';
 import { Unwrapper, type Unwrapped } from './wrappers.ts';
 import type { Whence, Writer } from './writers.ts';
 
@@ -25,6 +26,8 @@ interface Stream {
 /** Other programs fail with the same words, so these do not show that etcd wrote a line. */
 const COMMON: readonly EventKind[] = ['warning', 'crash', 'failed-start', 'stop', 'starting', 'disk-error'];
 const TURNS: readonly EventKind[] = ['start', 'starting', 'stop'];
+/** These reports alone do not make a log one about etcd. */
+const OF_ANY_LOG: readonly EventKind[] = ['stop', 'unit-start', 'ready', 'state-end'];
 /** The copy has the same data and is on the same disk. */
 const OF_COPY_TOO: readonly EventKind[] = ['corrupt', 'no-space', 'disk-error', 'slow-sync'];
 
@@ -41,6 +44,7 @@ export class Part {
   reports = 0;
   hasTemporaryEtcd = false;
   hasRke2 = false;
+  hasTalos = false;
   /** A line of etcd that is cut or garbled. */
   damaged: string | undefined;
   readonly #whence: Whence;
@@ -51,7 +55,9 @@ export class Part {
   readonly #streams = new Map<string, Stream>();
   /** Lines of note in streams that have not shown etcd yet. */
   #waiting: (Line & { readonly key: string; readonly raw: string })[] = [];
-  #isFirst = true;
+  /** The last line of each machine on which Talos has named a state of etcd. */
+  readonly #lastOfTalos = new Map<string | undefined, { found: Unwrapped; entry: Entry }>();
+  #lineNumber = 0;
   /** systemd has told the unit to stop. k3s ends with an error even then. */
   #isStopping = false;
   #atMs = UNDATED_MS;
@@ -76,10 +82,11 @@ export class Part {
     const { origin, program } = found;
     const read = entryOf(found);
     // `tail -c` starts in the middle of a line.
-    const entry = this.#isFirst && read.format === 'bare' ? { ...read, isDamaged: false } : read;
-    this.#isFirst = false;
+    const entry = this.#lineNumber++ === 0 && read.format === 'bare' ? { ...read, isDamaged: false } : read;
     if (program !== undefined) this.#lastOfJournal = found;
     this.hasRke2 ||= program === 'rke2';
+    this.hasTalos ||= program === 'talos';
+    if (this.#lastOfTalos.has(origin) && entry.atMs !== undefined) this.#lastOfTalos.set(origin, { found, entry });
     const key = origin === undefined && program === undefined ? '' : `${origin} ${program}`;
     const author = authorOf(entry, program);
     const stream = this.#streams.get(key);
@@ -89,7 +96,11 @@ export class Part {
       const isLogLine = entry.format !== 'bare' || program !== undefined || this.#isNamed;
       const canReport = isLogLine && (author === 'other' || entry.source === undefined);
       const report = canReport ? reportOf(entry, program) : undefined;
-      if (report !== undefined) return this.#report(found, entry, report);
+      const wait = canReport ? waitOf(entry, program) : undefined;
+      if (wait !== undefined) this.#reportWait(found, entry, wait);
+      // A failed check of a start is judged by what follows it.
+      if (report !== undefined && !(wait && report.kind === 'warning')) this.#report(found, entry, report);
+      if ((report ?? wait) !== undefined) return;
       if (entry.message.startsWith('Starting temporary etcd')) this.#streamOf(key).isTemporary = true;
       if (author === 'other' || !canBeOwn(entry, happening, stream)) return;
       if (stream === undefined && !this.#showsEtcd(entry, happening, found)) {
@@ -113,6 +124,9 @@ export class Part {
   /** Call it after the last line. */
   end(): void {
     this.damaged ??= this.#unended;
+    for (const { found, entry } of this.#lastOfTalos.values()) {
+      this.#report(found, entry, { kind: 'state-end', wait: { awaited: 'etcd', ...this.#placeOfWait(found) } }, true);
+    }
     const journal = this.#lastOfJournal;
     const endMs = journal && (this.#roughMs(journal) ?? journal.atMs);
     for (const { last } of this.#streams.values()) {
@@ -171,7 +185,16 @@ export class Part {
     if (atMs >= (stream.last?.atMs ?? -Infinity)) stream.last = { writer: added.writer, atMs };
   }
 
-  #report(found: Unwrapped, entry: Entry, report: Happening): void {
+  #reportWait(found: Unwrapped, entry: Entry, { kind, text, isOfTalos, ...wait }: WaitLine): void {
+    if (isOfTalos) this.#lastOfTalos.set(found.origin, { found, entry });
+    this.#report(found, entry, { kind, text, wait: { ...wait, ...this.#placeOfWait(found) } }, isOfTalos);
+  }
+
+  #placeOfWait({ origin }: Unwrapped): Pick<Wait, 'host' | 'line'> {
+    return { host: origin ?? this.#whence.place, line: this.#lineNumber };
+  }
+
+  #report(found: Unwrapped, entry: Entry, report: Happening, isOfTalos = false): void {
     if (report.kind === 'stop' || report.kind === 'unit-start') this.#isStopping = report.kind === 'stop';
     const happening: Happening = report.kind === 'exit' && this.#isStopping ? { ...report, kind: 'warning' } : report;
     // The journal of a k3s that fails early has no line of etcd.
@@ -180,8 +203,9 @@ export class Part {
     const isRough = roughMs !== undefined && this.#shiftMs === undefined && (this.lines === 0 || this.#hasExactTimes);
     // k0s and logrus write local time, so the stamp of the journal is better if its zone is known.
     const stampMs = this.#shiftMs === undefined ? (entry.atMs ?? roughMs) : (roughMs ?? entry.atMs);
-    const line = { entry, happening, whence: this.#whenceOf(found), atMs: stampMs ?? this.#atMs };
-    if (!['stop', 'unit-start'].includes(happening.kind)) this.reports++;
+    const whence: Whence = { ...this.#whenceOf(found), ...(isOfTalos && { runBy: 'talos' }) };
+    const line = { entry, happening, whence, atMs: stampMs ?? this.#atMs };
+    if (!OF_ANY_LOG.includes(happening.kind) && happening.wait?.awaited !== 'kubernetes') this.reports++;
     this.#into.addReport({ ...line, isStamped: stampMs !== undefined }, isRough && entry.atMs === undefined);
   }
 

@@ -77,7 +77,7 @@ export async function readLogs(paths: readonly string[], options: LogOptions): P
   const secondOf = (ms: number): number => Math.max(0, ms - startMs) / 1_000;
   const members = found.writers.members(startMs);
   if (lines === 0 && !signal.aborted) {
-    const where = members[0]?.distribution === 'k3s' ? 'journalctl -u k3s' : `${POD_LOGS}, if it runs in a pod`;
+    const where = ETCD_LOGS[members[0]?.distribution ?? ''] ?? `${POD_LOGS}, if it runs in a pod`;
     gaps.push({ text: 'the logs have no line of etcd itself', next: `Add its log: ${where}` });
   }
   return {
@@ -103,6 +103,11 @@ export async function readLogs(paths: readonly string[], options: LogOptions): P
 }
 
 const POD_LOGS = '--log /var/log/pods';
+const TALOS_LOG = 'talosctl logs etcd';
+const ETCD_LOGS: Readonly<Record<string, string>> = { k3s: 'journalctl -u k3s', rke2: POD_LOGS, talos: TALOS_LOG };
+const TALOS_HINT = `on Talos, give the output of ${TALOS_LOG}, or that of talosctl dmesg if etcd does not start`;
+/** How `talosctl service` begins, for one service and for all. */
+const TALOS_SERVICES = /^NODE +(?:SERVICE +STATE |\S+$)/;
 
 function assertHasEtcd(given: string, files: readonly ReadFile[], onEmpty: LogOptions['onEmpty']): void {
   // Another --log has the same files.
@@ -140,6 +145,7 @@ async function readLog(
     part.end();
     const { lines, newLines, reports, damaged } = part;
     if (part.hasRke2) read.hint = `RKE2 runs etcd in a pod, so use ${POD_LOGS}`;
+    else if (part.hasTalos || TALOS_SERVICES.test(read.first ?? '')) read.hint = TALOS_HINT;
     else if (part.hasTemporaryEtcd) read.hint = `it has only the temporary etcd of a start. On RKE2, use ${POD_LOGS}`;
     if (isOfEtcd && lines === 0 && first !== undefined) {
       const text = `${section ?? path} has no line that was understood, only such as: ${excerptOf(first)}`;

@@ -40,6 +40,8 @@ const REPORTS: readonly (readonly [RegExp, EventKind])[] = [
 const NOT_STARTED =
   /Failed to reconcile with temp|etcd (?:cluster )?join failed|\bstart (?:managed database|etcd):|^This node has been removed from the/i;
 
+const UNREACHED = 'Failed to check local etcd status';
+
 /** Most lines of a journal have none of these words. */
 const ABOUT_ETCD = /etcd|k3s|k0s|alarm|Lightweight K|database space/i;
 
@@ -55,6 +57,7 @@ export function reportOf({ message, fields, level }: Entry, program: string | un
   for (const [pattern, kind] of ABOUT_ETCD.test(text) ? REPORTS : []) {
     const at = text.search(pattern);
     if (at !== -1 && kind === 'failed-start') return endOf(text, true);
+    if (at === 0 && text.startsWith(UNREACHED)) return { kind, text, isUnreached: true };
     // The line is shown shortened, so it must start near what it reports.
     if (at !== -1) return { kind, text: at < 100 ? text : `…${text.slice(text.lastIndexOf(' ', at) + 1)}` };
   }

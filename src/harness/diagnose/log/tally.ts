@@ -53,22 +53,30 @@ function put(slots: Slots, counted: Counted): void {
     Math.trunc(last.fromMs / widthMs) === slot &&
     last.longest.peer === longest.peer &&
     last.longest.refusal === longest.refusal &&
+    waitKeyOf(last.longest) === waitKeyOf(longest) &&
     last.longest.term === longest.term;
   const keyOf = (): string =>
     JSON.stringify([
       writer,
       slot,
       longest.refusal,
+      waitKeyOf(longest),
       widthMs <= YEAR_MS && longest.peer?.slice(0, 16),
       widthMs === FIRST_WIDTH_MS && longest.term,
     ]);
   const known = isLast ? last : byKey.get(keyOf());
   slots.last = known ?? { ...counted, longest: detached(longest) };
   if (known === undefined) return void byKey.set(keyOf(), slots.last);
+  // Of waits, the last one tells where a start stands.
+  const isLater = longest.wait !== undefined && toMs >= known.toMs;
   known.fromMs = Math.min(known.fromMs, fromMs);
   known.toMs = Math.max(known.toMs, toMs);
   known.count += count;
-  if ((longest.ms ?? 0) > (known.longest.ms ?? 0)) known.longest = detached(longest);
+  if (isLater || (longest.ms ?? 0) > (known.longest.ms ?? 0)) known.longest = detached(longest);
+}
+
+function waitKeyOf({ wait }: Happening): string | undefined {
+  return wait && `${wait.awaited} ${wait.obstacle} ${wait.isReminder}`;
 }
 
 /** A piece of a string keeps all of it in memory, here a whole chunk of the file. */

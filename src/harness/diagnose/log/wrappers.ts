@@ -22,6 +22,8 @@ export interface Unwrapped {
 const CRI = /^(\d\S{19,39}) std(?:err|out) ([FP])(?: |$)/;
 const SYSLOG =
   /^(?:(\S{2,5} +\d\d? \d\d:\d\d:\d\d(?:\.\d+)?)|(\d{4}-\S+|\w{3} \d{4}-\S+ \S+ \w+)|\[ *[\d.]+\]) (?!fatal |panic:)(?:([\w.-]{2,}) ([\w.@/()-]+)(?:\[\d+\])?|([\w.@/-]+)\[\d+\]):(?: |$)/;
+/** `talosctl dmesg`. */
+const DMESG = /^(?:([\w.:-]{1,253}): +)?(?:kern|user|daemon): +[a-z]+: \[(\d{4}-[^\]]{15,35})\]: /;
 /** `talosctl logs`, `docker compose logs` or goreman, and `kubectl logs --prefix`. */
 const ORIGIN =
   /^(?:([\w.:-]{1,253}): (?=\{"|\d{4}-)|(\d[\d.]{6,14}): |(?:[\d:]{8} +)?([\w.-]{2,253}) +\| |\[pod\/([^/]{1,253})\/([^\]]{1,253})\] )/;
@@ -126,6 +128,8 @@ export class Unwrapper {
     const log = SYSLOG.exec(head);
     if (log !== null)
       return cut(log[0], { roughStamp: log[1], atMs: timeOf(log[2]), origin: log[3], program: log[4] ?? log[5] });
+    const dmesg = DMESG.exec(head);
+    if (dmesg !== null) return cut(dmesg[0], { origin: dmesg[1], atMs: timeOf(dmesg[2]), program: 'talos' });
     const from = ORIGIN.exec(head);
     if (from !== null) return cut(from[0], { origin: from.slice(1, 5).find(Boolean), program: from[5] });
     const stamp = STAMP.exec(head);

@@ -26,6 +26,8 @@ export interface Writer extends Identity, Whence {
 }
 
 const MOST_WRITERS = 500;
+/** k3s and RKE2 name a member after its host, with this ending. */
+const AFTER_HOST = /-[\da-f]{8}$/;
 
 export class Writers {
   readonly #all: Writer[] = [];
@@ -40,7 +42,7 @@ export class Writers {
     if (writer === undefined || !fits(writer)) {
       writer = this.#all.find((one) => (one.origin ?? one.place) === (origin ?? place) && fits(one));
       if (writer === undefined) {
-        writer = { file, origin, place, index: this.#all.length, firstMs: Infinity, lines: 0, repeated: new Map() };
+        writer = { ...whence, index: this.#all.length, firstMs: Infinity, lines: 0, repeated: new Map() };
         this.#all.push(writer);
       }
       if (writer.index >= MOST_WRITERS) {
@@ -66,10 +68,28 @@ export class Writers {
 
   /** The member that another program speaks of: that of its host, or else the one whose file is nearest. */
   nearestTo(whence: Whence): Writer {
-    const { file, origin } = whence;
+    const { file, origin, runBy } = whence;
     const shared = (path: string): number => [...`${file}\0`].findIndex((char, i) => char !== path[i]);
-    const named = this.#all.find((one) => origin !== undefined && [one.origin, one.name].includes(origin));
-    return named ?? this.#all.toSorted((a, b) => shared(b.file) - shared(a.file))[0] ?? this.of(whence, {});
+    const hostsOf = (one: Writer): unknown[] => [
+      one.origin,
+      one.name,
+      one.name?.replace(AFTER_HOST, ''),
+      one.name?.replace(AFTER_HOST, '').split('.')[0],
+      one.place.replace(/^etcd-/, ''),
+    ];
+    const named = this.#all.find((one) => origin !== undefined && hostsOf(one).includes(origin));
+    // A server does not speak of the etcd of another one.
+    const isElsewhere = (one: Writer): boolean =>
+      one.runBy === undefined ? AFTER_HOST.test(one.name ?? '') : one.origin !== undefined;
+    const near = this.#all.filter((one) => runBy === undefined || origin === undefined || !isElsewhere(one));
+    const writer = named ?? near.toSorted((a, b) => shared(b.file) - shared(a.file))[0] ?? this.of(whence, {});
+    writer.distribution ??= runBy;
+    return writer;
+  }
+
+  /** Whether etcd wrote on this host, or in this place. */
+  has(host: string): boolean {
+    return this.#current.has(host);
   }
 
   /** The member of each writer, by its index. */

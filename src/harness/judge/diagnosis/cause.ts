@@ -12,7 +12,7 @@ import { coldDatabases } from './causes/memory.ts';
 import { slowNetwork, slowRoundTrips, unreachablePeer } from './causes/network.ts';
 import { defragmentation, pausedMember } from './causes/pause.ts';
 import { nearQuota, noSpace, wasFull } from './causes/quota.ts';
-import { earlierFailedStart, failedStart } from './causes/start.ts';
+import { blockedStart, earlierFailedStart, failedStart, waitingStart } from './causes/start.ts';
 import { shortTimeouts } from './causes/timeouts.ts';
 import { episodesOf } from './episodes.ts';
 import { totalOf, TROUBLES } from '../../results/diagnosis/events.ts';
@@ -29,6 +29,7 @@ const ORDER = [
   { rule: failedStart, isOutage: true },
   { rule: noSpace, isOutage: true },
   { rule: wasFull, isOutage: true },
+  { rule: blockedStart, isOutage: true },
   { rule: plannedFault },
   { rule: absentMember, isOutage: true },
   { rule: restartedMember },
@@ -56,6 +57,7 @@ const ORDER = [
   { rule: stoppedMember },
   { rule: unreachablePeer },
   { rule: memberWasDown },
+  { rule: waitingStart },
   { rule: slowRoundTrips },
   { rule: slowWatcher },
   { rule: slowLogins },

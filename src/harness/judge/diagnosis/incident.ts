@@ -11,7 +11,7 @@ const EVENTS: Readonly<Record<MarkKind, readonly EventKind[]>> = {
   heartbeat: ['late-heartbeat'],
   peer: ['peer-down', 'peer-lost', 'peer-rejected', 'peer-unreachable', 'dropped'],
   request: ['slow-request', 'slow-answer', 'slow-trace', 'large-read'],
-  error: ['corrupt', 'no-space', 'clock-drift', 'warning'],
+  error: ['corrupt', 'no-space', 'clock-drift', 'start-wait', 'warning'],
 };
 
 /** Marks that are closer than this share of their whole time become one. */

@@ -1,6 +1,7 @@
 /** Tells trouble from what every start, orderly stop and transfer of leadership brings with it. */
 import { groupedBy, isNear, ofKind, type EventKind, type MemberEvent } from '../../results/diagnosis/events.ts';
 import { RESTART_S, unfinishedStarts, unloggedStarts, unplannedStops } from './stops.ts';
+import { finishedWaits, REPEAT_S, startWaits } from './waits.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 /** etcd waits this long for a transfer of leadership, and for requests at a stop: its request timeout with default flags. */
@@ -25,7 +26,7 @@ export function withoutPlanned(timeline: Timeline): MemberEvent[] {
   const events = [...logged, ...unloggedTransfers(logged)];
   const lives = groupedBy(ofKind(events, 'start', 'stop', 'election'), ({ member }) => member);
   const restarts = lives.flatMap((life) => unplannedStarts(life, timeline));
-  const excuses = [...lives.flatMap((life) => excusesOf(life, timeline)), ...transfersOf(events)];
+  const excuses = [...lives.flatMap((life) => excusesOf(life, timeline)), ...transfersOf(events), ...waitsOf(events)];
   const left = events.filter(
     (event) =>
       event.kind !== 'election' &&
@@ -36,6 +37,7 @@ export function withoutPlanned(timeline: Timeline): MemberEvent[] {
     ...restarts,
     ...unfinishedStarts(given, timeline),
     ...unplannedStops(logged),
+    ...startWaits(given),
     ...electionsOf(lives, events),
   ].sort((a, b) => a.t - b.t);
 }
@@ -83,6 +85,15 @@ function excusesOf(life: readonly MemberEvent[], { members }: Timeline): Excuse[
       { fromT: t - RESTART_S, toT: readyT + PROBE_S, covers: isAbsence },
     ];
   });
+}
+
+/** k3s complains that it cannot reach its etcd until the start has succeeded. */
+function waitsOf(events: readonly MemberEvent[]): Excuse[] {
+  return finishedWaits(events).map(({ member, t, endT }) => ({
+    fromT: t - REPEAT_S,
+    toT: endT,
+    covers: (one) => one.member === member && one.isUnreached === true,
+  }));
 }
 
 /** A third member logs no transfer. But a leader that hands over hangs up after the election, and one that crashes before it. */

@@ -7,6 +7,7 @@ export const TROUBLES = {
   'disk-error': 'disk error',
   'no-space': 'quota error',
   'failed-start': 'start error',
+  'start-wait': 'start wait',
   crash: 'fatal error',
   exit: 'unit failure',
   'unit-restart': 'systemd restart',
@@ -35,7 +36,8 @@ export const TROUBLES = {
 export type TroubleKind = keyof typeof TROUBLES;
 /**
  * `starting`: a log begins during a start. `unit-start`: systemd starts the member. `log-end`: its last line in a file, with the time
- * for which a journal goes on without it.
+ * for which a journal goes on without it. `launch`: k3s or RKE2 begins its start. `waiting`, `ready`: they or Talos wait for something,
+ * or have it. `state-end`: the last line of Talos, up to which its last state holds.
  */
 type OrdinaryKind =
   | 'start'
@@ -43,6 +45,10 @@ type OrdinaryKind =
   | 'unit-start'
   | 'stop'
   | 'log-end'
+  | 'launch'
+  | 'waiting'
+  | 'ready'
+  | 'state-end'
   | 'transfer'
   | 'planned-election'
   | 'peer-up'
@@ -64,6 +70,35 @@ export type Refusal =
   | 'certificate'
   | 'access';
 
+/** `copy` is the temporary etcd of a start, `pod` that of etcd in RKE2, and `kubernetes` all that is not etcd. */
+export type Goal = 'copy' | 'pod' | 'etcd' | 'kubernetes';
+
+/** Why a wait goes on. */
+export type Obstacle =
+  | 'other-address'
+  | 'not-member'
+  | 'defragment'
+  | 'learner'
+  | 'join'
+  | 'no-container'
+  | 'bootstrap'
+  | 'given-up'
+  | 'exits'
+  | 'unhealthy';
+
+/** What k3s, RKE2 or Talos wait for. */
+export interface Wait {
+  readonly awaited: Goal;
+  readonly obstacle?: Obstacle | undefined;
+  /** The line only says that the wait goes on. */
+  readonly isReminder?: boolean;
+  /** Its obstacle showed often enough to be why the start fails. */
+  readonly isDecisive?: boolean;
+  /** The machine, or else the file, and the number of the line in it. */
+  readonly host: string;
+  readonly line: number;
+}
+
 export interface Happening {
   readonly kind: EventKind;
   /** How long it took. For a heartbeat: how late it was. */
@@ -73,6 +108,9 @@ export interface Happening {
   readonly peer?: string | undefined;
   readonly term?: number | undefined;
   readonly refusal?: Refusal | undefined;
+  readonly wait?: Wait | undefined;
+  /** Of a warning: k3s could not reach its etcd, which is normal during a start. */
+  readonly isUnreached?: boolean;
   /** The error, the request or the message, in etcd's words. */
   readonly text?: string | undefined;
 }

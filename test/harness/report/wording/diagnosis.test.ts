@@ -6,6 +6,7 @@ import { causeWords } from '../../../../src/harness/report/wording/diagnosis/ans
 import { wordCheck } from '../../../../src/harness/report/wording/diagnosis/checks.ts';
 import { findCause } from '../../../../src/harness/report/wording/diagnosis/document.ts';
 import { isNoCause } from '../../../../src/harness/report/wording/diagnosis/without-cause.ts';
+import type { Obstacle, Wait } from '../../../../src/harness/results/diagnosis/events.ts';
 import type { ClusterFacts, EndpointFacts } from '../../../../src/harness/results/diagnosis/facts.ts';
 import type { Timeline } from '../../../../src/harness/results/diagnosis/timeline.ts';
 import { expectGolden } from '../../../support/golden.ts';
@@ -34,6 +35,23 @@ const shared = (bytesPerS: number): Timeline =>
       writers: [{ command: 'containerd', pid: 12, bytesPerS }],
     }),
   });
+
+const WAITS: Pick<Wait, 'awaited' | 'obstacle'>[] = [
+  { awaited: 'kubernetes' },
+  { awaited: 'etcd' },
+  ...(['other-address', 'not-member', 'defragment', 'learner', 'join', 'no-container'] as const).map(forEtcd),
+  ...(['bootstrap', 'given-up', 'exits', 'unhealthy'] as const).map(forEtcd),
+];
+
+function forEtcd(obstacle: Obstacle): Pick<Wait, 'awaited' | 'obstacle'> {
+  return { awaited: 'etcd', obstacle };
+}
+
+function waited(wait: Pick<Wait, 'awaited' | 'obstacle'>, figures: object = {}): Timeline {
+  return logs(
+    event('start-wait', 0, { endT: 600, text: 'its line', wait: { ...wait, host: 'm1', line: 1 }, ...figures }),
+  );
+}
 
 const TIMELINES: Record<string, Timeline> = {
   ...Object.fromEntries(recordings().map(([planted, recorded]) => [`recorded: ${planted}`, recorded])),
@@ -78,6 +96,9 @@ const TIMELINES: Record<string, Timeline> = {
   'a stop': logs(event('stopped', 1, { endT: 700 })),
   'an outage': logs(event('down', 10, { endT: 400 })),
   'a failed start': logs(event('failed-start', 1, { refusal: 'no-data', text: 'already bootstrapped' })),
+  ...Object.fromEntries(WAITS.map((one) => [`a wait for ${one.awaited}: ${one.obstacle ?? 'no reason'}`, waited(one)])),
+  'a short wait': waited({ awaited: 'etcd' }, { endT: 20 }),
+  'a long wait that is over': waited({ awaited: 'etcd' }, { isOver: true }),
   'an alarm about space': always({ alarms: ['NOSPACE'] }),
   'a database that was full': logs(event('no-space', 1, { text: 'no space' }), event('alarm-cleared', 9)),
   'an alarm about corruption': always({ alarms: ['CORRUPT'], alarmedIds: { CORRUPT: 'a2' } }),

@@ -9,10 +9,11 @@ import { LOAD } from './load.ts';
 import { ABSENCE, DAMAGE, QUOTA, START } from './outages.ts';
 import { atText, changedText, type Parts, present, spanText } from './phrases.ts';
 import { CLIENTS, CPU, MEMORY, NETWORK, PAUSES, TIMEOUTS } from './slowness.ts';
+import { WAITS } from './waits.ts';
 import { isNoCause, noCauseWords } from './without-cause.ts';
 
 /** An election is beside the point if the data or the start is at fault. */
-const WITHOUT_CHANGES = { ...DAMAGE, ...QUOTA, ...START };
+const WITHOUT_CHANGES = { ...DAMAGE, ...QUOTA, ...START, ...WAITS };
 const SLOWNESS = { ...DISK, ...CPU, ...MEMORY, ...CLIENTS, ...PAUSES, ...NETWORK, ...TIMEOUTS, ...LOAD };
 const CAUSES: Wording<CauseRuling, Parts, Case> = { ...WITHOUT_CHANGES, ...ABSENCE, ...SLOWNESS };
 

@@ -211,7 +211,7 @@ function refusalSteps(refusal: Refusal, member: Partial<MemberInfo>): string[] {
   }[refusal];
 }
 
-function memberNamed({ members }: Timeline, member: string | undefined): Partial<MemberInfo> {
+export function memberNamed({ members }: Timeline, member: string | undefined): Partial<MemberInfo> {
   return members.find(({ name }) => name === member) ?? {};
 }
 
@@ -220,6 +220,6 @@ function directoryText({ local, dataDirectory }: Partial<MemberInfo>): string {
 }
 
 /** On another machine, `runbook` cannot see the distribution by itself. */
-function runbookText(name: string, { distribution }: Partial<MemberInfo>, options: OptionChanges = {}): string {
+export function runbookText(name: string, { distribution }: Partial<MemberInfo>, options: OptionChanges = {}): string {
   return withOptions(`etcdmark runbook ${name}`, { ...options, '--distribution': distribution ?? false });
 }

@@ -1,0 +1,93 @@
+/**
+ * What k3s, RKE2 and Talos log while they wait for a start, and when the wait is over. They log both at the level `info`, and most
+ * waits have no end. Source: k3s pkg/cluster, pkg/etcd and pkg/daemons; RKE2 pkg/executor/staticpod; Talos machined/pkg/system.
+ */
+import type { Goal, Obstacle, Wait } from '../../results/diagnosis/events.ts';
+import type { Entry } from './formats.ts';
+import { rancherOf } from './messages.ts';
+
+export interface WaitLine extends Omit<Wait, 'host' | 'line'> {
+  readonly kind: 'waiting' | 'ready' | 'launch';
+  readonly text: string;
+  readonly isOfTalos: boolean;
+}
+
+type Row = readonly [pattern: RegExp, kind: WaitLine['kind'], awaited: Goal];
+
+/** Only k3s and RKE2 have these words. The first that matches counts. */
+const RANCHER: readonly Row[] = [
+  [/^Starting (?:k3s|rke2) v\d/, 'launch', 'kubernetes'],
+  [/^Failed to test temporary /, 'waiting', 'copy'],
+  [/^\w+ temporary data store connection OK/, 'ready', 'copy'],
+  [/^Pod for etcd not synced/, 'waiting', 'pod'],
+  [/^Pod for etcd is synced/, 'ready', 'pod'],
+  [/^Failed to test (?:data store|etcd) conn/, 'waiting', 'etcd'],
+  [/^Waiting (?:for etcd server to become|[^:]{0,60}joining etcd cluster|to retrieve etcd cluster)/, 'waiting', 'etcd'],
+  [/^(?:(?:\w+ d|D)ata store connection OK|Connection to etcd is ready|ETCD server is now running)/, 'ready', 'etcd'],
+  [/^(?:Kube API server is now running|(?:k3s|rke2) (?:agent )?is up and running)/, 'ready', 'kubernetes'],
+];
+
+/** How all their waits begin, also those of releases to come. */
+const ANY_WAIT = /^(?:(?:Still w|W)aiting|Polling) (?:for|to|on) |^Pod for \S+ not synced/;
+const FOR_ETCD = /^[^:;]* etcd(?:$|[ :;.])/;
+
+/** Talos logs each change of the state of a service. */
+const TALOS: readonly Row[] = [
+  [/service\[etcd\]\(Running\): Health check successful/, 'ready', 'etcd'],
+  [/service\[etcd\]\((?:Starting|Waiting|Preparing|Running|Failed)\): /, 'waiting', 'etcd'],
+  [/etcd is waiting to join the cluster/, 'waiting', 'etcd'],
+  [/task startAllServices .*service "etcd" to be "up"/, 'waiting', 'etcd'],
+];
+
+/** These only repeat that the wait goes on. Another line tells why. */
+const REMINDER = /^Waiting for etcd server|^task startAllServices/;
+
+/** The first that matches counts. */
+const OBSTACLES: readonly (readonly [RegExp, Obstacle])[] = [
+  [/not a member of the etcd cluster/, 'not-member'],
+  [/failed to defragment.{0,80}(?:deadline exceeded|DeadlineExceeded)/, 'defragment'],
+  [/not yet been promoted|not supported for learner/, 'learner'],
+  [/other members to finish joining|retrieve etcd cluster member list/, 'join'],
+  [/^Pod for etcd|container runtime to become ready/, 'no-container'],
+  [/^etcd is waiting to join/, 'bootstrap'],
+  // `talosctl bootstrap` cancels the start that waits to join.
+  [/^service\[etcd\]\(Failed\)(?!.*context canceled)/, 'given-up'],
+  [/going to restart/, 'exits'],
+  [/Health check failed/, 'unhealthy'],
+];
+
+/** logrus on a terminal. */
+const LEVEL_PREFIX = /^[A-Z]{4}\[[^\]]{1,40}\] +/;
+
+export function waitOf({ message, fields, format }: Entry, program: string | undefined): WaitLine | undefined {
+  const head = message.slice(0, 2_000);
+  for (const [pattern, kind, awaited] of head.includes('etcd') ? TALOS : []) {
+    const at = head.search(pattern);
+    if (at !== -1) return { ...reasonIn(head.slice(at)), kind, awaited, isOfTalos: true };
+  }
+  const text = head.replace(LEVEL_PREFIX, '');
+  const [, kind, awaited] = RANCHER.find(([pattern]) => pattern.test(text)) ?? [];
+  if (kind !== undefined && awaited !== undefined) return { ...reasonIn(text), kind, awaited, isOfTalos: false };
+  if (!ANY_WAIT.test(text)) return undefined;
+  const isNamed = rancherOf(program) !== undefined;
+  // Other programs that use logrus add fields of their own.
+  const isPlainLogrus = text !== head || (format === 'zap' && Object.keys(fields).join() === 'time,level,msg');
+  if (!isNamed && !(program === undefined && isPlainLogrus)) return undefined;
+  return { text, kind: 'waiting', awaited: isNamed && FOR_ETCD.test(text) ? 'etcd' : 'kubernetes', isOfTalos: false };
+}
+
+function reasonIn(text: string): Pick<WaitLine, 'text' | 'obstacle' | 'isReminder'> {
+  const obstacle = OBSTACLES.find(([pattern]) => pattern.test(text))?.[1];
+  return obstacle === 'not-member' ? membershipIn(text) : { text, obstacle, isReminder: REMINDER.test(text) };
+}
+
+/** The line is shown shortened, and the other members would push the two addresses out of it. */
+function membershipIn(text: string): Pick<WaitLine, 'text' | 'obstacle'> {
+  const [, list, expected, name] = /Found \[(.*)\],? (expect\w*:? \[?([^\s=]+)=.*)/.exec(text) ?? [];
+  const members = list?.split(' ') ?? [];
+  const own = members.find((member) => member.startsWith(`${name}=`));
+  const error = text.replace(/^Failed to test [^:]+: /, '');
+  if (own === undefined) return { text: error, obstacle: 'not-member' };
+  const found = `Found [${own}${members.length > 1 ? ' …' : ''}], ${expected}`;
+  return { text: error.slice(0, error.indexOf('Found [')) + found, obstacle: 'other-address' };
+}

@@ -1,0 +1,146 @@
+/** Tells a start that k3s, RKE2 or Talos wait for in vain from one that only takes its time. */
+import { groupedBy, ofKind, totalOf } from '../../results/diagnosis/events.ts';
+import type { MemberEvent, Obstacle } from '../../results/diagnosis/events.ts';
+import { RESTART_S } from './stops.ts';
+
+/** k3s repeats a wait at least every 35 s: its check takes up to 30 s, and comes again after 5 s. */
+export const REPEAT_S = 35;
+/** Assumed: after this time without a wait, the next one belongs to another try. */
+const PAUSE_S = 120;
+/** Assumed: a running k3s also waits for small things, but for less than this. */
+const SMALL_WAIT_S = 10;
+
+/** Time does not remove these obstacles. Assumed: one that shows so many times is no accident of a start. */
+const DECISIVE_COUNTS: Readonly<Partial<Record<Obstacle, number>>> = {
+  'other-address': 3,
+  'not-member': 3,
+  defragment: 3,
+  exits: 3,
+  'given-up': 1,
+};
+
+/** Waits in a row on one machine, and the success that ended them. */
+interface Waiting {
+  readonly waits: readonly MemberEvent[];
+  readonly ready: MemberEvent | undefined;
+  /** Before them, etcd was ready. */
+  readonly wasReady: boolean;
+}
+
+/** Whether more time would not have helped. `wait` is of the kind `start-wait`. */
+export function isStuck({ t, endT, wait }: MemberEvent): boolean {
+  return wait?.awaited !== 'kubernetes' && (wait?.isDecisive === true || endT - t >= RESTART_S);
+}
+
+/** The waits that are trouble: those without a success, and those that took longer than a restart may. */
+export function startWaits(events: readonly MemberEvent[]): MemberEvent[] {
+  return byHost(events).flatMap((own) => {
+    const all = waitingsIn(own);
+    const over = all
+      .filter(({ ready }) => ready !== undefined)
+      .flatMap(({ waits }) => triesIn(forEtcd(waits)))
+      .map((waits) => ({ ...summaryOf(waits), isOver: true }))
+      .filter(({ t, endT }) => endT - t >= RESTART_S);
+    return [...all.flatMap(breakdown), ...over, ...openWait(all.find(({ ready }) => !ready)?.waits ?? [], own)];
+  });
+}
+
+/** From the first wait for etcd to its success, for each start that had both. */
+export function finishedWaits(events: readonly MemberEvent[]): MemberEvent[] {
+  return byHost(events)
+    .flatMap(waitingsIn)
+    .flatMap(({ waits, ready }) => {
+      const first = triesIn(forEtcd(waits)).at(-1)?.[0];
+      return first && ready ? { ...first, endT: ready.endT } : [];
+    });
+}
+
+/** Each in order. Stamps have whole seconds or are missing, so the place in the file decides between equal ones. */
+function byHost(events: readonly MemberEvent[]): MemberEvent[][] {
+  return groupedBy(ofKind(events, 'waiting', 'ready', 'launch', 'state-end'), ({ wait }) => wait?.host).map((own) =>
+    own.sort((a, b) => a.endT - b.endT || (a.wait?.line ?? 0) - (b.wait?.line ?? 0)),
+  );
+}
+
+/** A ready etcd ends all waits. Its pod and its temporary copy are only steps to that, and end only their own. */
+function waitingsIn(own: readonly MemberEvent[]): Waiting[] {
+  const all: Waiting[] = [];
+  let waits: MemberEvent[] = [];
+  let [wasReady, isUp] = [false, false];
+  for (const event of own) {
+    const awaited = event.wait?.awaited;
+    if (event.kind === 'launch' || (event.kind === 'waiting' && awaited === 'etcd')) isUp = false;
+    // What a running Kubernetes waits for is no part of its start.
+    if (event.kind === 'waiting' && !(isUp && awaited === 'kubernetes')) waits.push(event);
+    if (event.kind !== 'ready') continue;
+    const isStep = awaited === 'pod' || awaited === 'copy';
+    const isEnded = ({ wait }: MemberEvent): boolean => !isStep || wait?.awaited === awaited;
+    all.push({ waits: waits.filter(isEnded), ready: event, wasReady });
+    waits = waits.filter((one) => !isEnded(one));
+    wasReady ||= !isStep;
+    isUp ||= awaited === 'kubernetes';
+  }
+  return [...all, { waits, ready: undefined, wasReady }];
+}
+
+function forEtcd(waits: readonly MemberEvent[]): MemberEvent[] {
+  return waits.filter(({ wait }) => wait?.awaited !== 'kubernetes');
+}
+
+/** A machine that was off in between did not wait in that time. */
+function triesIn(waits: readonly MemberEvent[]): MemberEvent[][] {
+  const tries: MemberEvent[][] = [];
+  for (const [i, wait] of waits.entries()) {
+    if (wait.t - (waits[i - 1]?.endT ?? -Infinity) > PAUSE_S) tries.push([]);
+    tries.at(-1)!.push(wait);
+  }
+  return tries;
+}
+
+/** Talos has the same words for an etcd that fails while it runs. */
+function breakdown({ waits: [first], wasReady }: Waiting): MemberEvent[] {
+  const obstacle = first?.wait?.obstacle;
+  return wasReady && (obstacle === 'unhealthy' || obstacle === 'exits') ? [{ ...first!, kind: 'warning' }] : [];
+}
+
+function openWait(waits: readonly MemberEvent[], own: readonly MemberEvent[]): MemberEvent[] {
+  const ofEtcd = forEtcd(waits);
+  if (ofEtcd.length > 0) {
+    // A state of Talos holds until it logs the next one.
+    const stateEndT = ofKind(own, 'state-end').at(-1)?.endT;
+    const found = summaryOf(ofEtcd);
+    const tries = triesIn(ofEtcd);
+    const { t } = (tries.find(lasts) ?? tries.at(-1)!)[0]!;
+    return [{ ...found, t, endT: Math.max(found.endT, stateEndT ?? 0) }];
+  }
+  const found = waits.length === 0 ? undefined : summaryOf(waits);
+  return found && found.endT - found.t >= SMALL_WAIT_S ? [found] : [];
+}
+
+function lasts(waits: readonly MemberEvent[]): boolean {
+  return waits.at(-1)!.endT - waits[0]!.t >= RESTART_S;
+}
+
+/** One event for all, with the line that tells most about how they ended. */
+function summaryOf(waits: readonly MemberEvent[]): MemberEvent {
+  const told = waits.filter(({ wait }) => wait?.isReminder !== true);
+  const last = told.at(-1) ?? waits.at(-1)!;
+  const totals = new Map(
+    groupedBy(told, ({ wait }) => wait?.obstacle).map((all) => [all[0]!.wait?.obstacle, totalOf(all)]),
+  );
+  const countOf = ({ wait }: MemberEvent): number => totals.get(wait?.obstacle) ?? 0;
+  const neededOf = ({ wait }: MemberEvent): number | undefined => wait?.obstacle && DECISIVE_COUNTS[wait.obstacle];
+  // Several loops write in turns, and a single line is overtaken by the next state.
+  const recent = told.filter((one) => one === last || (one.endT >= last.endT - REPEAT_S && countOf(one) > 1));
+  const lasting = recent.findLast((one) => neededOf(one) !== undefined && (one === last || neededOf(one)! > 1));
+  const shown = lasting ?? recent.findLast(({ wait }) => wait?.obstacle) ?? last;
+  const isDecisive = lasting !== undefined && countOf(lasting) >= neededOf(lasting)!;
+  return {
+    ...shown,
+    kind: 'start-wait',
+    t: waits[0]!.t,
+    endT: waits.at(-1)!.endT,
+    count: totalOf(waits),
+    wait: shown.wait && { ...shown.wait, isDecisive },
+  };
+}
