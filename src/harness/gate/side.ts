@@ -1,5 +1,5 @@
 /** A side of a gate as it is typed: `./etcd --snapshot-count=1000 data-root=/mnt/nvme`. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { UsageError } from '../../common/base/errors.ts';
 import { controlOptions, settingsFromEnvironment, type ConnectionSettings } from '../cluster/control/index.ts';
 import { TOKEN_KINDS, type TargetSpec, type TokenKind } from '../cluster/index.ts';
@@ -20,7 +20,7 @@ export function versionOf(side: TargetSpec): string | undefined {
 
 /** `flag` is for errors, and `env` has the ETCDCTL_* variables for endpoints. */
 export function parseSide(text: string, flag: string, env: Variables): TargetSpec {
-  const [what, ...words] = text.trim().split(/\s+/);
+  const [what, ...words] = wordsOf(text.trim());
   if (what === undefined || what === '' || what.startsWith('-')) {
     throw new UsageError(`${flag} must start with an etcd binary, a version, 'bundled' or host:port`);
   }
@@ -55,6 +55,15 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
   if (what === 'bundled') return { kind: 'bundled', ...shared, ...(diskModel === undefined ? {} : { diskModel }) };
   if (diskModel !== undefined) throw new UsageError(`${flag}: disk-model needs 'bundled' instead of '${what}'`);
   return { kind: 'etcd', binary: what, ...shared };
+}
+
+/** A space ends a word, unless it is a part of a path that exists: `/mnt/new disk/etcd` or `data-root=/mnt/new disk`. */
+function wordsOf(text: string): string[] {
+  if (text === '') return [];
+  const ends = [...text.matchAll(/\s+|$/g)].map(({ index }) => index);
+  const isPath = (end: number): boolean => existsSync(text.slice(0, end).replace(/^[\w-]+=/, ''));
+  const end = ends.findLast(isPath) ?? ends[0];
+  return [text.slice(0, end), ...wordsOf(text.slice(end).trimStart())];
 }
 
 /** TLS and the user of a running cluster. Errors never quote a word, because it may be a part of a password. */

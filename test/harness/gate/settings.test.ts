@@ -1,5 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { defaultRules, METRIC_NAMES, METRICS } from '../../../src/harness/judge/gate/metrics.ts';
 import { acceptRegressions, parseRules } from '../../../src/harness/gate/rules.ts';
 import { parseSide, versionOf } from '../../../src/harness/gate/side.ts';
@@ -14,6 +16,17 @@ describe('a side of a gate', () => {
       members: 3,
       flags: ['--snapshot-count=100'],
       dataRoot: '/',
+    });
+  });
+
+  it('can have spaces in its paths', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'new  disk '));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, 'etcd'), '');
+    expect(side(`${folder}/etcd data-root=${folder} --log-level=warn`)).toMatchObject({
+      binary: `${folder}/etcd`,
+      dataRoot: folder,
+      flags: ['--log-level=warn'],
     });
   });
 

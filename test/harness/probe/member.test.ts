@@ -124,7 +124,7 @@ describe('the default probe', () => {
     );
     const { verdict, notes, next } = probeSummary(result);
     expect(verdict).toBe(expected);
-    expect(next[0]).toContain(advice);
+    expect(next.at(-1)).toContain(advice);
     expect(notes.some((note) => note.text.includes('(steal time)'))).toBe(ticks > 10);
   });
 
