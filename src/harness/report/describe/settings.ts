@@ -81,7 +81,7 @@ function timeoutsInShort(advice: readonly Recommendation[], settle: string | und
   const isRaised = answer !== 'keep' && need?.value === recommended && need.value > RAISED_ONLY[setting]!;
   const why = isRaised && `The election timeout needs ${need.because}.`;
   const action = !isKnown
-    ? 'These are minimums: keep longer timeouts.'
+    ? 'These are minimums. If yours are longer, keep them.'
     : isAssumed
       ? 'If the row of your network has longer timeouts, set both.'
       : 'Set both timeouts to these values.';
