@@ -45,6 +45,8 @@ export function totalMs(latency: Latency): Bounds {
 
 /** The time that the samples of one step took together: what the other steps leave of the sum. */
 function shareOfTotalMs(latency: Latency, step: Step): Bounds {
+  // Timed samples have thousands of steps, and each is exact.
+  if (step.fromMs === step.toMs) return [step.count * step.fromMs, step.count * step.toMs];
   const others = stepsOf(latency).filter((one) => one !== step);
   const [leastMs, mostMs] = totalMs(latency);
   return [
