@@ -32,6 +32,9 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     { with: '--print-yaml', unused: ['--context', '--kubeconfig', '--all-at-once', '--peer-port'] },
     { with: '--print-yaml', unused: ['--warn-above-ms', '--accept', '--report', '--details', '--json'] },
   ],
+  'fleet watch': [{ unused: ['--json'] }],
+  'fleet clean': [{ unused: ['--json'] }],
+  'fleet agent': [{ unused: ['--json'] }],
   run: [{ with: '--dry-run', allBut: [...OF_LOAD, '--database-size', '--snapshot', '--json'] }],
   plan: [
     { without: ['--endpoints'], unused: OF_CONNECTION.filter((flag) => flag !== '--etcd-prefix') },
@@ -92,7 +95,7 @@ export function unusedTexts(command: string, texts: Texts, presetFlags: readonly
     if (found.length === 0) return [];
     open = open.filter((one) => !found.includes(one));
     const when = [present && `with ${shown(present)}`, without[0] && `without ${without.map(shown).join(' or ')}`];
-    return notUsed(found, when.filter(Boolean).join(' and '));
+    return notUsed(found, when.filter(Boolean).join(' and ') || `by ${command}`);
   });
 }
 
