@@ -30,10 +30,22 @@ const LONG = [
   'test/simulation/simulation.test.ts',
 ];
 
+/** Each takes a minute or so, mostly in other programs. They are left to `.ci/release`, so that CI stays under 25 minutes. */
+const SLOWEST = [
+  'test/conformance/go-client.test.ts',
+  'test/harness/backup/snapshot.long.test.ts',
+  'test/harness/capacity/{published,routes}.long.test.ts',
+  'test/harness/cli/completion.test.ts',
+  'test/harness/distributions/commands.long.test.ts',
+  'test/harness/fleet/ssh.test.ts',
+  'test/harness/runbook/{pasted,real-etcd}.long.test.ts',
+  'test/harness/runner/live/slow-disk.test.ts',
+  'test/harness/runner/long-run.long.test.ts',
+];
+
 /** The long tests with `vi.mock`. Each needs a process of its own. */
 const MOCKING = [
   'test/harness/cli/disk-verdict.long.test.ts',
-  'test/harness/distributions/commands.long.test.ts',
   'test/harness/gate/gate-verdicts.long.test.ts',
   'test/harness/judge/worst-evidence.long.test.ts',
 ];
@@ -59,14 +71,16 @@ const MODES: Record<string, { name: string; include: string[]; exclude?: string[
   short: [{ name: 'short', include: ALL, exclude: [...LONG, ...INSTALL], isolate: false }],
   long: [
     { name: 'isolated', include: MOCKING },
-    { name: 'long', include: LONG, exclude: MOCKING, isolate: false },
+    { name: 'long', include: LONG, exclude: [...MOCKING, ...SLOWEST], isolate: false },
   ],
+  slowest: [{ name: 'slowest', include: SLOWEST }],
   install: [{ name: 'install', include: INSTALL }],
 };
 
 const WORKERS: Record<string, number> = {
   // These wait for much of their time.
   long: 3,
+  slowest: 3,
   // `fleet probe` would take the members of another installation for a live cluster on its disk.
   install: 1,
 };
@@ -87,7 +101,7 @@ export default defineConfig(({ mode }) => ({
         // Starting and warming up a member can take a minute on a busy machine. A test sets no shorter limit of its own.
         expect: { poll: { timeout: 200_000 } },
         // Node.js would read these certificates at each of a thousand starts. Only an installation needs them, for the registry.
-        env: mode === 'short' || mode === 'long' ? { NODE_EXTRA_CA_CERTS: '' } : {},
+        env: ['short', 'long', 'slowest'].includes(mode) ? { NODE_EXTRA_CA_CERTS: '' } : {},
         pool: 'forks',
       },
     })),

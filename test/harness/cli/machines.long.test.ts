@@ -10,7 +10,7 @@ import { type Run, wrongAnswers } from '../../../src/harness/results/run/index.t
 const ROOT = join(import.meta.dirname, '../../..');
 const MAIN = join(ROOT, 'dist/main.js');
 const MANY_CPUS = [join(ROOT, 'test/support/with-cpus'), '16', process.execPath, MAIN];
-const SHORT_ASSESSMENT = 'assess --probe-duration 2s --duration 2s';
+const SHORT_ASSESSMENT = 'assess --probe-duration 2s --duration 2s --profile ci-200-jobs';
 
 let folder: string;
 beforeAll(() => chmodSync((folder = mkdtempSync(join(tmpdir(), 'machines-'))), 0o777));
@@ -28,7 +28,7 @@ const summary = ({ generator, audit, total }: Run) => [generator.workers, wrongA
 
 it('assesses with one generator on 16 CPUs', async () => {
   const { runs } = await result<{ runs: Run[] }>(MANY_CPUS, `${SHORT_ASSESSMENT} --members 1 --output many`);
-  expect(runs.map(summary)).toEqual(Array(3).fill([1, [], true]));
+  expect(runs.map(summary)).toEqual([[1, [], true]]);
 });
 
 it.each([
@@ -58,7 +58,7 @@ it('assesses without root, flock and fallocate', async () => {
   const command = [...nobody, '/usr/bin/env', `PATH=${bin}`, 'node', join(copy, 'dist/main.js')];
   const env = { TMPDIR: folder, HOME: folder };
   const { runs } = await result<{ runs: Run[] }>(command, `${SHORT_ASSESSMENT} --members 1 --output plain`, env);
-  expect(runs.map(summary)).toEqual(Array(3).fill([1, [], true]));
+  expect(runs.map(summary)).toEqual([[1, [], true]]);
   expect(runs[0]!.disk!.method?.preallocation).toBe('none');
 });
 
