@@ -131,6 +131,11 @@ async function runWithSettings(
     command,
     commands: COMMANDS,
     globalOptions: GLOBAL_OPTIONS,
+    onEmpty: (name: string): void => {
+      context.stderr.write(
+        `etcdmark: ${SETTINGS_FILE}: ${name} has no value and is ignored: give it one, or remove the line\n`,
+      );
+    },
   };
   const { settings, presetFlags } = withoutTyped(settingsOf(input), [...typedArguments(command, argv), ...argv]);
   words.push(...settings.map(({ word }) => word));

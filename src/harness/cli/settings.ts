@@ -30,13 +30,16 @@ interface SettingsInput {
   readonly commands: readonly CommandOptions[];
   /** The options of every command. */
   readonly globalOptions: OptionTable;
+  /** Gets each option of the command that the file names without a value. Earlier releases allowed that, so it is no error. */
+  readonly onEmpty?: (name: string) => void;
 }
 
 /**
  * The settings of one command. A variable comes before the command's part of the file, and that before the rest of the file. An
  * empty variable removes the value of the file. Throws UsageError for a name that no command has.
  */
-export function settingsOf({ env, fileText, command, commands, globalOptions }: SettingsInput): readonly Setting[] {
+export function settingsOf(input: SettingsInput): readonly Setting[] {
+  const { env, fileText, command, commands, globalOptions, onEmpty } = input;
   const flagsOf = ({ options }: CommandOptions): Option[] =>
     Object.values({ ...options, ...globalOptions }).flatMap((one) =>
       one.isSettable ? { ...one, flag: `--${one.flag}`, isList: true } : isPositional(one) ? [] : one,
@@ -46,11 +49,11 @@ export function settingsOf({ env, fileText, command, commands, globalOptions }: 
   const file = fileText === undefined ? {} : parseFile(fileText);
   const ofCommand = file[command.name];
   for (const [name, value] of Object.entries(file)) {
-    const section = isRecord(value) ? commands.find((one) => one.name === name) : undefined;
+    const section = isRecord(value) || value === null ? commands.find((one) => one.name === name) : undefined;
     if (section === undefined) assertKnown(name, [...known], '');
     else {
       const names = flagsOf(section).map(({ flag }) => flag.slice(2));
-      for (const key of Object.keys(value as object)) assertKnown(key, names, `${name}: `);
+      for (const key of Object.keys(value ?? {})) assertKnown(key, names, `${name}: `);
     }
   }
   return flagsOf(command).flatMap((option): Setting[] => {
@@ -68,6 +71,7 @@ export function settingsOf({ env, fileText, command, commands, globalOptions }: 
     ] as const;
     const settings: Setting[] = [];
     for (const [source, written] of places) {
+      if (written === null) onEmpty?.(name);
       if (written === undefined || written === null) continue;
       const texts = textsOf(option, written);
       const taken = settings.map(({ key }) => key);

@@ -89,7 +89,9 @@ async function oneAfterAnother(
   for (const agent of agents) {
     const { unreadable } = members.get(agent)!;
     if (unreadable !== undefined) {
-      progress.note(`${agent.host}: cannot watch the leader of its etcd (${unreadable})`);
+      progress.note(
+        `${agent.host}: cannot watch the leader of its etcd (${unreadable}). Watch it yourself with etcdctl endpoint status, and press Ctrl-C if it changes.`,
+      );
     }
   }
   // If the host itself is gone, its etcd is too.
@@ -146,7 +148,9 @@ async function roundTrips(
 ): Promise<Pick<FleetMeasurement, 'roundTrips' | 'failedLinks'>> {
   for (const agent of agents) {
     await agent.call('listen', { port: peerPort }).catch((error: unknown) => {
-      progress.note(`${agent.host}: cannot listen on port ${peerPort}: ${errorMessage(error)}`);
+      progress.note(
+        `${agent.host}: cannot listen on port ${peerPort} (${errorMessage(error)}). To measure the round trips to this host, name another port with --peer-port.`,
+      );
     });
   }
   const measured = await Promise.all(

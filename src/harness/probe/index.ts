@@ -22,7 +22,7 @@ export { findRecipe, judgedLatency, judgedName, RECIPES, recipeView } from './re
 export type { RecipeOptions, RecipeTable } from './recipes/recipe.ts';
 export { runProbe, runProbes, usualProbeS } from './run-probe.ts';
 export { DEFAULT_PROFILE, LIVE_RATE_PER_S } from './recipes/member.ts';
-export { liveEtcdAt, type ProbeEnvironment, type ProbeOptions } from './setup.ts';
+export { liveEtcdAt, type ProbeEnvironment, type ProbeOptions, type ProbeProgress } from './setup.ts';
 export { modelFromProbe } from './save-model.ts';
 export { AS_OWNER, probedDirectory } from './scratch.ts';
 export { volumeOf } from './probe-document.ts';

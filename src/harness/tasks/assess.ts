@@ -19,7 +19,7 @@ import { forTarget, LOAD_OPTIONS, measureCeiling, measureLoad, type LoadArgument
 import { CALIBRATION, inOrder, loadSteps } from './load-steps.ts';
 import { existingDirectory, option, measuredSeconds } from './options.ts';
 import { ACCEPTANCE_OPTIONS, profileOfPlan, readPlan } from './plan-file.ts';
-import { ENDURANCE_OPTION } from './probe.ts';
+import { ENDURANCE_OPTION, tellProbe } from './probe.ts';
 import { loadOfPlan, probedLoad } from './probed-load.ts';
 import { withSnapshot } from './started-members.ts';
 import { DEFAULT_MEMBERS, peerFacts, targetSpec } from './target-options.ts';
@@ -224,10 +224,6 @@ function probe(
     random: seededRandom(seed),
     signal,
     onPartial,
-    onProgress: ({ phase, elapsedS, leftS, p99Ms, notice }) => {
-      progress.begin(step);
-      if (notice !== undefined) progress.note(notice);
-      progress.update({ phase: `disk: ${phase}`, elapsedS, leftS, ...definedOf({ p99Ms }) });
-    },
+    onProgress: (state) => tellProbe(progress, step, 'disk', state),
   });
 }

@@ -18,9 +18,11 @@ import {
   runProbes,
   usualProbeS,
   WAL_BUDGETS,
+  type ProbeProgress,
   type RecipeOptions,
 } from '../probe/index.ts';
 import { answered } from '../report/index.ts';
+import type { ProgressReporter, Step } from '../results/progress.ts';
 import { faultOf, type Probe } from '../results/run/index.ts';
 import { commandText, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
@@ -222,11 +224,7 @@ async function measure(
       random: seededRandom(args.seed),
       signal,
       onPartial,
-      onProgress: ({ path, phase, elapsedS, leftS, p99Ms, notice }, pathIndex) => {
-        progress.begin(steps[pathIndex]!);
-        if (notice !== undefined) progress.note(notice);
-        else progress.update({ phase: `${path}: ${phase}`, elapsedS, leftS, ...definedOf({ p99Ms }) });
-      },
+      onProgress: (state, pathIndex) => tellProbe(progress, steps[pathIndex]!, state.path, state),
     },
     onFailure,
   );
@@ -252,4 +250,11 @@ async function judgeFio(path: string, args: ProbeArguments, { signal }: TaskCont
   const name = isPiped ? 'standard input' : path;
   const output = isPiped ? await readStandardInput(signal) : readUserText(path, '--from-fio');
   return fioResults(parseFioOutput(output, name), name, args.budget ?? WAL_BUDGETS.etcd, args.confidence);
+}
+
+export function tellProbe(progress: ProgressReporter, step: Step, diskName: string, state: ProbeProgress): void {
+  const { phase, elapsedS, leftS, p99Ms, notice } = state;
+  progress.begin(step);
+  if (notice !== undefined) progress.note(notice);
+  progress.update({ phase: `${diskName}: ${phase}`, elapsedS, leftS, ...definedOf({ p99Ms }) });
 }

@@ -106,6 +106,14 @@ run:
     afterAll(() => rmSync(directory, { recursive: true }));
     const main = fileURLToPath(compiledEntry('main.js'));
 
+    it('may be left empty: an option is then named, and the part of a command is not', () => {
+      writeFileSync(join(directory, 'etcdmark.yaml'), 'json:\nrun:\n  # members: 1\n');
+      expect(spawnSync(process.execPath, [main, 'profiles'], { cwd: directory, encoding: 'utf8' })).toMatchObject({
+        status: 0,
+        stderr: 'etcdmark: etcdmark.yaml: json has no value and is ignored: give it one, or remove the line\n',
+      });
+    });
+
     it('are read in the current directory, and errors name their source', () => {
       writeFileSync(join(directory, 'etcdmark.yaml'), 'json: true\nrun:\n  members: two\n');
       const profiles = execFileSync(process.execPath, [main, 'profiles'], { cwd: directory, encoding: 'utf8' });

@@ -125,7 +125,7 @@ describe('the command', () => {
     ['--storage-class=a --node-selector=a=b=c', 'not a selector'],
     ['--storage-class=a,a', 'names a twice'],
     ['--storage-class=a,', 'not the name of a StorageClass'],
-    ['--storage-class=a --plan=plan.json', 'cannot read --plan'],
+    ['--storage-class=a --plan=plan.json', 'cannot read the file of --plan'],
     ['--storage-class=a --require-mount', 'remove --require-mount'],
     ['--volume-size=8Gi', 'add --storage-class'],
     ['--storage-class=a --kubernetes=false', 'needs --kubernetes'],

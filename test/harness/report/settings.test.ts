@@ -42,7 +42,7 @@ it.each<[Settings, Facts, RegExp]>([
   [timeouts(100, 1000), apart(300), /round trip of 300 ms 300 ms 3,000 ms 3 s to 6 s Set both .* needs 10 round trips/],
   [timeouts(100, 2000), apart(150), /Now 100 ms 2,000 ms 2 s to 4 s Keep both .* round trip of 150 ms/],
   [timeouts(500, 1500), apart(1), /500 ms 2,500 ms .* needs 5 heartbeats of 500 ms/],
-  [{}, apart(1), /Failover For a round trip of 1 ms 100 ms 1,000 ms .* minimums.* quota must be at least 2 GiB/],
+  [{}, apart(1), /Failover For a round trip of 1 ms 100 ms 1,000 ms .* minimums.* needs a quota of at least 2 GiB/],
   [{ quotaBackendBytes: 2 * GIB }, { plannedQuotaBytes: 4 * GIB }, /Raise the quota from 2 GiB to 4 GiB: the plan/],
   [{ quotaBackendBytes: 2 * GIB }, { expectedDbBytes: 5 * GIB }, /Keep the quota of 2 GiB/],
 ])('says what a running cluster with %j needs with %j', (settings, facts, text) => {

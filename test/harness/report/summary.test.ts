@@ -59,7 +59,7 @@ it.each([
 it('shows a hiccup once, and not as something to do', async () => {
   const disk = judged({ longestSync: { durationMs: 321, step: 'a' } });
   const text = await summaryOf(assessmentOf([upgraded(buildRun({ durationS: 2, changes: { disk } }))]));
-  expect(text.match(/^.*321 ms.*$/gm)).toEqual([expect.stringMatching(/! Longest stall/)]);
+  expect(text.match(/^.*321 ms.*$/gm)).toEqual([expect.stringMatching(/! Longest stall .* can delay a heartbeat/)]);
   expect(text).not.toContain('Find what else');
 });
 
@@ -147,4 +147,13 @@ it('fits the diagnosis of each log and each file of metrics', async () => {
     const { stdout } = await runCli(['diagnose', '--offline', `--${name.split('-')[0]}`, join(cases, name)]);
     expectOneScreen(stdout);
   }
+});
+
+it('keeps a warning among many limits that pass', async () => {
+  const run = runResult(buildRun({ durationS: 3, changes: limits(...MANY) }));
+  const row = { name: 'Longest stall', value: '155 ms', limit: 'must be below 900 ms' };
+  const warning = { metric: 'server.stall', verdict: 'pass', isWarning: true, text: '', row } as const;
+  expect(await summaryOf({ ...run, reasons: [...run.reasons!, warning] })).toMatch(
+    /! Longest stall[^]*✓ \d+ more limits/,
+  );
 });

@@ -243,7 +243,7 @@ function assertCombination(args: FleetArguments, { presetFlags = [] }: CommandCo
   }
   assertPlace(args, givenFlags(OPTIONS, args, 'storageClasses', 'tolerate', 'printYaml'));
   if (printYaml && args.plan !== undefined)
-    throw new UsageError('a printed Job cannot read --plan: remove it, or --print-yaml');
+    throw new UsageError('a printed Job cannot read the file of --plan: to probe for the plan, leave out --print-yaml');
   if (kubernetes && args.requireMount)
     throw new UsageError('in a pod every volume is a mount of its own: remove --require-mount');
   if (kubernetes && args.sudo) throw new UsageError('--sudo has no effect with --kubernetes: remove it');

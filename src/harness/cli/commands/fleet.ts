@@ -31,8 +31,8 @@ const watchCommand = defineCommand({
 
 const agentCommand = defineCommand({
   name: 'fleet agent',
-  summary: 'Measure or send load for an etcdmark on another machine, which starts this itself',
-  examples: [['fleet agent', 'It takes its orders from the standard input']],
+  summary: 'The part of etcdmark that runs on the other hosts; you never need to start it',
+  examples: [['fleet agent', 'As fleet probe starts it over ssh; it reads its orders from the standard input']],
   options: {},
   run: async (_, { clock, signal, version }) => {
     // The programs of agents that were killed.

@@ -1,7 +1,7 @@
 /** A probe at a glance: the answer, one row for each check, and the next step. */
 import { capitalized } from '../../results/run/index.ts';
 import { CHECKS, checksOf } from '../../judge/index.ts';
-import { checkNames } from '../wording/disk-checks.ts';
+import { checkNames, whyItWarns } from '../wording/disk-checks.ts';
 import { liveEtcdTexts, recipeView } from '../../probe/index.ts';
 import {
   besideLimit,
@@ -101,7 +101,7 @@ function rowOf(probe: Probe, check: Check): CheckRow {
     mark: markOf(check),
     name,
     value: measured === undefined ? 'not measured' : besideLimit(measured, needed, format),
-    limit: `${word} ${format(needed)}${period}`,
+    limit: `${word} ${format(needed)}${period}${whyItWarns(check)}`,
     share: shareOfCheck(check),
   };
 }

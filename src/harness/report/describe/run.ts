@@ -107,9 +107,10 @@ const MOST_ROWS = 7;
 
 function mostImportant(checks: readonly CheckRow[]): readonly CheckRow[] {
   if (checks.length <= MOST_ROWS) return checks;
-  const all = worstMarksFirst(checks);
+  const isPassed = ({ mark }: CheckRow): boolean => mark === 'pass';
+  const all = [...worstMarksFirst(checks.filter((row) => !isPassed(row))), ...checks.filter(isPassed)];
   const rest = all.slice(MOST_ROWS - 1);
-  const { mark } = rest.find((one) => one.mark !== 'pass') ?? rest[0]!;
+  const { mark } = rest[0]!;
   return [...all.slice(0, MOST_ROWS - 1), { mark, name: countOf(rest.length, 'more limit'), value: '', limit: '' }];
 }
 

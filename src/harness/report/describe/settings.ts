@@ -94,10 +94,10 @@ function timeoutsInShort(advice: readonly Recommendation[], settle: string | und
 
 function quotaText({ answer, current, recommended, need, cases }: Recommendation): string {
   const [from, to] = [settingText(current, 'bytes'), settingText(recommended, 'bytes')];
+  if (answer === 'set') return `Your cluster needs a quota of at least ${to}.`;
   if (answer !== 'cannot tell') {
     const action = { keep: `Keep the quota of ${to}`, change: `Raise the quota from ${from} to ${to}` };
-    const text = answer === 'set' ? `The quota must be at least ${to}` : action[answer];
-    return `${joined([text, need?.because], ': ')}.`;
+    return `${joined([action[answer], need?.because], ': ')}.`;
   }
   if (cases === undefined) return 'The quota is open, because the size of the database is unknown.';
   const sizes = cases.map((one, i) => `${settingText(one.recommended, 'bytes')} ${i === 0 ? 'fits ' : ''}${one.when}`);

@@ -165,6 +165,11 @@ function isShareOfTime({ id, measured, slowShare }: DiskCheck): boolean {
   return id === 'write-wait' && measured === undefined && slowShare !== undefined;
 }
 
+/** A stall can warn far below its limit, so its row says why. The figure of any other warning is beyond its target. */
+export function whyItWarns({ id, isWarning }: Pick<Check, 'id' | 'isWarning'>): string {
+  return id === 'stall' && isWarning ? '; it can delay a heartbeat' : '';
+}
+
 export function checkRow(check: DiskCheck): NonNullable<Reason['row']> {
   const { id, member, fromS, toS = 0, measured, needed = 0, unit, slowShare, bound, isTarget } = check;
   const format = (value: number): string => formatCheck(value, unit);
@@ -179,7 +184,7 @@ export function checkRow(check: DiskCheck): NonNullable<Reason['row']> {
   return {
     name: NAMES[id].name + where,
     value: id === 'stall' && bound ? `${bound} ${figure}` : figure,
-    limit: `${isTarget ? 'should' : 'must'} be ${unit === 'ms' ? 'below' : 'at least'} ${format(needed)}`,
+    limit: `${isTarget ? 'should' : 'must'} be ${unit === 'ms' ? 'below' : 'at least'} ${format(needed)}${whyItWarns(check)}`,
   };
 }
 
