@@ -2,8 +2,8 @@
 //
 //   npm run bench -- gate-replay [gates, 1000] [pairs per gate, 50] [FILE...]
 //
-// The files are results of `etcdmark gate --self-test N --json`; by default test/golden/gate/all-metrics.json. A gate of five minutes
-// has about 50 pairs of its last undecided profile.
+// The files are results of `etcdmark gate --self-test N --json`; by default test/golden/gate/all-metrics.json. A default gate
+// has 11 to 20 pairs of its last undecided profile on two CPUs, and a gate of only that profile about 50.
 // test/golden/gate/equal-sides.json has more slices, but only the metrics of writes.
 // Each replayed gate draws runs of successive pairs from them, swaps the sides at random, multiplies one figure of the candidate,
 // and judges as often as a real gate. It also counts how often a recorded round of equal sides exceeds a limit. Exits with 99 if more than 1 % of gates with equal sides fail.
@@ -56,10 +56,12 @@ function drawPairs(random, { metric, factor }) {
 
 function replay(random, scenario) {
   const pairs = drawPairs(random, scenario);
+  const taken = [];
   for (let count = 1, next = 0; count <= pairs.length; count++) {
     const look = dueLook(next, count, count / pairs.length);
     if (look === undefined) continue;
-    const { verdict } = decide(pairs.slice(0, count), RULES, look);
+    const { verdict } = decide(pairs.slice(0, count), RULES, look, taken);
+    taken.push(look);
     if (verdict !== 'inconclusive') return verdict;
     next = look + 1;
   }

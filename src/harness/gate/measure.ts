@@ -181,6 +181,7 @@ class Gate {
     if ((await measure(0)) === undefined) return;
     this.keepScenariosOf(this.rules());
     let longestS = 0;
+    const taken: number[] = [];
     for (let number = 1, next = 0; ; number++) {
       const beforeS = this.elapsedS();
       this.tell(`pair ${number}`);
@@ -191,7 +192,8 @@ class Gate {
       const look = dueLook(next, number, (this.elapsedS() + longestS) / budgetS);
       if (look === undefined) continue;
       next = look + 1;
-      const decision = decide(this.pairs, this.rules(), look);
+      const decision = decide(this.pairs, this.rules(), look, taken);
+      taken.push(look);
       const undecided = openMetrics(decision);
       if (undecided.length === 0 || next === LOOKS.length) {
         this.decision = decision;

@@ -90,6 +90,20 @@ describe('the result of a gate', () => {
     expect(text).toContain('too noisy');
   });
 
+  it.each([
+    [1, '“CPU time per write” varies too much to tell'],
+    [1.04, 'The candidate may be worse than the baseline in “CPU time per write”'],
+  ])('suspects an undecided candidate only if it was measured over the limit: %d', async (factor, headline) => {
+    const pairs = pairsOf(20, 1).map((pair, i) => ({
+      ...pair,
+      candidate: {
+        ...pair.candidate,
+        cpuMsPerWrite: pair.baseline['cpuMsPerWrite']! * factor * (i % 2 ? 1.2 : 1 / 1.2),
+      },
+    }));
+    expect(await markdownOf(documentOf(pairs))).toContain(`Inconclusive: ${headline}`);
+  });
+
   it('gives no warning sign to a small change that only warns', async () => {
     const pairs = pairsOf(12, 1).map((pair, i) => ({
       ...pair,

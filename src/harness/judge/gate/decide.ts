@@ -2,7 +2,7 @@
 import { normalQuantile } from '../../../common/base/normal-quantile.ts';
 import type { MetricResult, Pair, Side } from '../../results/gate.ts';
 import { worstVerdict, type Verdict } from '../../results/run/index.ts';
-import { ascending, interpolatedQuantile, logRatios, median, ratioOf } from '../../results/stats/index.ts';
+import { ascending, interpolatedQuantile, logRatios, median, ratioOf, sum } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { isOfStage, METRIC_NAMES, metricOf, type Rule } from './metrics.ts';
@@ -50,9 +50,24 @@ export interface Decision {
   readonly disk: DiskRuling & { readonly verdict: Verdict };
 }
 
-/** `look`: an index in LOOKS. Metrics that neither side measured are left out. */
-export function decide(pairs: readonly Pair[], rules: readonly Rule[], look: number): Decision {
-  const { errorShare } = LOOKS[look]!;
+/**
+ * A slow machine has too few pairs for some looks, and its last look gets their shares. An earlier look does not: with a larger share
+ * than a later one, it could pass a metric that the later one takes back after its profile has been stopped.
+ */
+export function errorShareOf(look: number, taken: readonly number[] = [...LOOKS.keys()]): number {
+  const isLast = look === LOOKS.length - 1;
+  const shares = LOOKS.filter((_, i) => i === look || (isLast && !taken.includes(i)));
+  return sum(shares, ({ errorShare }) => errorShare);
+}
+
+/** `look`: an index in LOOKS. `taken`: the earlier looks, by default all. Metrics that neither side measured are left out. */
+export function decide(
+  pairs: readonly Pair[],
+  rules: readonly Rule[],
+  look: number,
+  taken?: readonly number[],
+): Decision {
+  const errorShare = errorShareOf(look, taken);
   const errorRates = { falseAlarms: ERROR_RATES.falseAlarms * errorShare, missed: ERROR_RATES.missed * errorShare };
   const measured = measuredRules(pairs, rules);
   // A metric that only warns takes nothing from the error rate of those that decide.

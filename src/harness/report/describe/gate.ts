@@ -168,8 +168,11 @@ function headline({ verdict, results }: ResultOf<'gate'>, deciding: readonly Met
     return `The candidate is worse than the baseline in “${nameOf(failedMetrics(deciding)[0]!)}”.`;
   const lacking = new Set(deciding.map(tooFew));
   if (!lacking.has(undefined)) return `Too few ${[...lacking].join(' and ')} to tell whether the candidate is worse.`;
-  const open = deciding.filter((one) => tooFew(one) === undefined).sort(byBlame)[0];
-  return `The candidate may be worse than the baseline in “${nameOf(open!)}”.`;
+  const open = deciding.filter((one) => tooFew(one) === undefined).sort(byBlame)[0]!;
+  // Some pairs or rounds can be far over the limit while the typical one is within it.
+  return excessOf(open) > 1 || open.worseIn
+    ? `The candidate may be worse than the baseline in “${nameOf(open)}”.`
+    : `“${nameOf(open)}” varies too much to tell whether the candidate is worse.`;
 }
 
 function tooFew({ metric, pairs, couldHaveSeen }: MetricResult): 'pairs' | 'rounds' | undefined {

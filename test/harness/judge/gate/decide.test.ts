@@ -3,9 +3,11 @@ import { seededRandom, type Random } from '../../../../src/common/base/random.ts
 import {
   decide,
   dueLook,
+  errorShareOf,
   LOOKS,
   type MetricRuling,
   openMetrics,
+  ROUNDS_ERROR_SHARE,
   selfTestVerdict,
 } from '../../../../src/harness/judge/gate/decide.ts';
 import type { MetricResult, Pair } from '../../../../src/harness/results/gate.ts';
@@ -191,6 +193,21 @@ describe('the limits of a gate', () => {
       undefined,
       undefined,
     ]);
+  });
+
+  it.each([[[]], [[0]], [[1]], [[0, 2]], [[0, 1, 2]]])(
+    'spends all of its error rates, and no more, after the looks %j',
+    (taken) => {
+      const shares = [...taken, LAST].map((look, i) => errorShareOf(look, taken.slice(0, i)));
+      expect(shares.reduce((all, one) => all + one, ROUNDS_ERROR_SHARE)).toBeCloseTo(1, 9);
+      expect(shares).toEqual(shares.toSorted((a, b) => a - b));
+    },
+  );
+
+  it('decides with fewer pairs if it had no time for the earlier looks', () => {
+    const pairs = Array.from({ length: 5 }, () => ({ baseline: { writeP50Ms: 1 }, candidate: { writeP50Ms: 1 } }));
+    const verdictAfter = (taken: number[]) => decide(pairs, defaultRules(), LAST, taken).verdict;
+    expect([verdictAfter([0, 1, 2]), verdictAfter([])]).toEqual(['inconclusive', 'pass']);
   });
 
   it('goes on only for undecided metrics that can fail, and only until one has', () => {
