@@ -123,7 +123,7 @@ function withRemedy(check: DiskCheck, measured: MeasuredProbe): DiskCheck & { re
     return { ...check, remedy: document.liveEtcd ? 'disk-without-etcd' : 'measure-speed' };
   if (check.unit !== 'ms' || check.remedy === undefined || check.outside) return check;
   // A trait that was measured without enough CPU time is no cause.
-  const isBusy = observations.cpuWaitShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
+  const isBusy = probeWarnings(observations).some(({ id }) => id === 'cpu-wait' || id === 'steal-time');
   const cause = isBusy ? undefined : diskCause(document, check);
   return { ...check, cause, remedy: cause?.remedy ?? check.remedy, hasNoReserve: lacksSamples(check) };
 }

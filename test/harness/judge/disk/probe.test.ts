@@ -76,6 +76,12 @@ describe('the remedy, and the cause', () => {
     ['a stall on a disk with few IOPS', 'find-stalls', undefined, [{ ...stalled, ...fewIops }]],
     ['a stall on a busy CPU', 'find-stalls', undefined, [stalled, busy]],
     ['slow commits', 'more-iops', 'low-iops', [fewIops]],
+    [
+      'the same with steal time',
+      'faster-commits',
+      undefined,
+      [fewIops, { observations: observed('sata-ssd', { stolenShare: 0.1 }) }],
+    ],
   ])('after %s', (_, remedy, cause, measured) => {
     const { checks, causeCode } = judged(...measured);
     expect([checks!.find((check) => check.remedy)?.remedy, causeCode]).toEqual([remedy, cause]);
