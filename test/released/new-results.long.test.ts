@@ -28,7 +28,7 @@ const OF_RUNS_MACHINE = [
 ];
 const OF_PROBES_MACHINE = [
   ...OF_MACHINE,
-  ...['volume', 'host', 'deviceUse', 'database.roomBytes', 'database.advisedQuotaBytes'],
+  ...['volume', 'host', 'deviceUse', 'database.roomBytes', 'database.advisedQuotaBytes', 'traits.coldRead'],
   ...['longestSync', 'hiccups', 'maxRateWithinBudgetPerS', 'p99IntervalMs', 'secondsToDecide', 'decidedBy', 'next'],
   ...['checks[].isWarning', 'checks[].doubt', 'checks[].because', 'checks[].next'],
 ];
@@ -68,12 +68,15 @@ it('has the fields of the runs, assessments and probes of every release', async 
     ...['--snapshot', backup, ...output],
   );
   const assessment = await made<ResultOf<'assessment'>>(
-    'assess --members 1 --profile event-flood --profile lease-churn --set events-per-second=100 --duration 1s --rate-scale 0.05 --probe-duration 1s',
+    'assess --nodes 10 --members 1 --profile event-flood --profile lease-churn --set events-per-second=100 --duration 1s --rate-scale 0.05 --probe-duration 1s',
     ...[scratch, ...output],
   );
-  const probes = [assessment.disk];
+  // Only a probe of ten seconds or more compacts, and times the traits of the disk.
+  const probes = [
+    assessment.disk,
+    await made<Probe>('probe --duration 12s --live-etcd-at-risk --label=rack=3', scratch),
+  ];
   for (const flags of [
-    ['--label=rack=3'],
     ['--plan', at('plan.json'), '--strict-commits', '--endurance=600TB'],
     ['--profile', join(at('profiles'), 'parameters.yaml'), '--set=writes=50/s', '--database-size=100MB'],
     ['--nodes=50'],
