@@ -75,7 +75,8 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
     checks: [worst, ...checks.slice(1)],
     warnings: warnings.map((one) => (one.id === 'cpu-wait' && isSlowAnyway ? { id: 'some-cpu-wait' } : one)),
     band: bandOf(p99Ms, hasOwnBudget ? thresholdsFor(document.budgetMs) : DEFAULT_THRESHOLDS),
-    cause: (worst.verdict === 'fail' ? [worst] : checks).find(({ cause }) => cause)?.cause,
+    // Below an answer that is in doubt, the cause of a lesser check would be taken for the cause of that answer.
+    cause: (worst.verdict === 'fail' || worst.outside ? [worst] : checks).find(({ cause }) => cause)?.cause,
     secondsToDecide: lacksSamples(worst) ? (isWhole(measured) ? null : WINDOW_S) : undefined,
     uncounted: stall?.verdict === 'fail' ? stall : undefined,
     unseen: unseenBy(document),
@@ -123,7 +124,7 @@ function withRemedy(check: DiskCheck, measured: MeasuredProbe): DiskCheck & { re
     return { ...check, remedy: document.liveEtcd ? 'disk-without-etcd' : 'measure-speed' };
   if (check.unit !== 'ms' || check.remedy === undefined || check.outside) return check;
   // A trait that was measured without enough CPU time is no cause.
-  const isBusy = probeWarnings(observations).some(({ id }) => id === 'cpu-wait' || id === 'steal-time');
+  const isBusy = observations.cpuWaitShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
   const cause = isBusy ? undefined : diskCause(document, check);
   return { ...check, cause, remedy: cause?.remedy ?? check.remedy, hasNoReserve: lacksSamples(check) };
 }

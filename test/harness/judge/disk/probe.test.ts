@@ -76,15 +76,15 @@ describe('the remedy, and the cause', () => {
     ['a stall on a disk with few IOPS', 'find-stalls', undefined, [{ ...stalled, ...fewIops }]],
     ['a stall on a busy CPU', 'find-stalls', undefined, [stalled, busy]],
     ['slow commits', 'more-iops', 'low-iops', [fewIops]],
-    [
-      'the same with steal time',
-      'faster-commits',
-      undefined,
-      [fewIops, { observations: observed('sata-ssd', { stolenShare: 0.1 }) }],
-    ],
   ])('after %s', (_, remedy, cause, measured) => {
     const { checks, causeCode } = judged(...measured);
     expect([checks!.find((check) => check.remedy)?.remedy, causeCode]).toEqual([remedy, cause]);
+  });
+
+  it('is not that of slow commits, if steal time leaves the syncs undecided', () => {
+    const observations = observed('sata-ssd', { stolenShare: 0.5 });
+    const { verdict, causeCode } = judged({ ...slow(100), ...fewIops }, { observations });
+    expect([verdict, causeCode]).toEqual(['inconclusive', undefined]);
   });
 });
 
