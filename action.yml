@@ -15,7 +15,7 @@ inputs:
     description: Longest time to measure. The gate ends earlier if it is decided. Without it, 8m, and less with profiles
     default: ''
   rules:
-    description: YAML file with the metrics, their smallest effects and actions
+    description: YAML file with the metrics, their limits and actions
     default: ''
   accepted:
     description: YAML file with regressions that are accepted until a day
@@ -25,6 +25,9 @@ inputs:
     default: ''
   live-etcd-at-risk:
     description: "'true' allows the load on a disk that a running etcd uses, such as that of kind or k3s on the runner"
+    default: 'false'
+  fail-on-inconclusive:
+    description: "'true' makes an inconclusive gate red. Otherwise it is a warning"
     default: 'false'
   report:
     description: HTML file to write, with each change and its interval
@@ -55,6 +58,10 @@ runs:
       id: gate
       shell: bash
       run: |
+        case "$FAIL_ON_INCONCLUSIVE" in
+          true | false | '') ;;
+          *) echo '::error title=etcdmark gate::fail-on-inconclusive must be true or false'; exit 2 ;;
+        esac
         summary="$(mktemp -d)/gate.md"
         options=(--baseline "$BASELINE" --candidate "$CANDIDATE" --markdown "$summary")
         if [ -n "$TIME_BUDGET" ]; then options+=(--time-budget "$TIME_BUDGET"); fi
@@ -74,8 +81,8 @@ runs:
           0) echo 'verdict=pass' >> "$GITHUB_OUTPUT" ;;
           3)
             echo 'verdict=inconclusive' >> "$GITHUB_OUTPUT"
-            echo '::warning title=etcdmark gate::Inconclusive: the candidate may be worse. The job summary says what would decide.'
-            code=0
+            if [ "$FAIL_ON_INCONCLUSIVE" = true ]; then level=error; else level=warning code=0; fi
+            echo "::$level title=etcdmark gate::Inconclusive: the candidate may be worse. The job summary says what would decide."
             ;;
           99)
             echo 'verdict=fail' >> "$GITHUB_OUTPUT"
@@ -91,6 +98,7 @@ runs:
         PROFILES: ${{ inputs.profiles }}
         RELEASES: ${{ inputs.releases }}
         LIVE_ETCD_AT_RISK: ${{ inputs.live-etcd-at-risk }}
+        FAIL_ON_INCONCLUSIVE: ${{ inputs.fail-on-inconclusive }}
         REPORT: ${{ inputs.report }}
         HISTORY: ${{ inputs.history }}
         RULES: ${{ inputs.rules }}

@@ -14,7 +14,7 @@ spec:
       description: Longest time to measure. The gate ends earlier if it is decided. Without it, 8m, and less with profiles
       default: ''
     rules:
-      description: YAML file with the metrics, their smallest effects and actions
+      description: YAML file with the metrics, their limits and actions
       default: ''
     accepted:
       description: YAML file with regressions that are accepted until a day
@@ -24,6 +24,10 @@ spec:
       default: ''
     live-etcd-at-risk:
       description: Allows the load on a disk that a running etcd uses, such as that of kind or k3s on the runner
+      type: boolean
+      default: false
+    fail-on-inconclusive:
+      description: Makes an inconclusive gate red. Otherwise it is a warning
       type: boolean
       default: false
     stage:
@@ -42,6 +46,7 @@ etcdmark-gate:
     GATE_ACCEPTED: $[[ inputs.accepted ]]
     GATE_RELEASES: $[[ inputs.releases ]]
     GATE_LIVE_ETCD_AT_RISK: '$[[ inputs.live-etcd-at-risk ]]'
+    GATE_FAIL_ON_INCONCLUSIVE: '$[[ inputs.fail-on-inconclusive ]]'
   before_script:
     - git clone -q --depth 1 "$ETCDMARK" /tmp/etcdmark
     - npm --prefix /tmp/etcdmark run -s setup
@@ -58,7 +63,11 @@ etcdmark-gate:
       done <<END
       $(printf '%s' "$GATE_PROFILES" | tr , '\n')
       END
-    - node /tmp/etcdmark/dist/main.js gate "$@" --junit gate.xml --markdown gate.md --report gate.html --force
+    - |
+      code=0
+      node /tmp/etcdmark/dist/main.js gate "$@" --junit gate.xml --markdown gate.md --report gate.html --force || code=$?
+      if [ "$code" = 3 ] && [ "$GATE_FAIL_ON_INCONCLUSIVE" = true ]; then code=1; fi
+      if [ "$code" != 0 ]; then exit "$code"; fi
   # 3 means that the gate could not tell. GitLab then shows a warning.
   allow_failure:
     exit_codes: 3

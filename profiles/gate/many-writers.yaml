@@ -4,7 +4,7 @@ name: many-writers
 description: writes at the highest rate
 
 phases:
-  - { name: load, kind: hold, duration: 1200ms } # the longest, because CPU time per write has the smallest effect
+  - { name: load, kind: hold, duration: 1s } # the longest, because CPU time per write has the smallest effect
 
 objects:
   lease: { resource: leases, count: 100, size: 256B } # assumed: small, so that the disk is not the limit

@@ -1,91 +1,87 @@
-// Replays gates from recorded slices, and counts false alarms and regressions that were found.
+// Replays the pairs of default gates with recorded noise, and counts their verdicts.
 //
-//   npm run bench -- gate-replay [gates, 1000] [pairs per gate, 50] [FILE...]
+//   npm run bench -- gate-replay [gates, 300] [FILE...]
 //
-// The files are results of `etcdmark gate --self-test N --json`; by default test/golden/gate/all-metrics.json. A default gate
-// has 11 to 20 pairs of its last undecided profile on two CPUs, and a gate of only that profile about 50.
-// test/golden/gate/equal-sides.json has more slices, but only the metrics of writes.
-// Each replayed gate draws runs of successive pairs from them, swaps the sides at random, multiplies one figure of the candidate,
-// and judges as often as a real gate. It also counts how often a recorded round of equal sides exceeds a limit. Exits with 99 if more than 1 % of gates with equal sides fail.
+// The files are results of `etcdmark gate --json` with equal sides; by default those in test/golden/gate/noise.json.
+// For each scenario of each pair, a gate draws a recorded pair and swaps its sides at random. It multiplies one figure of the candidate,
+// and chooses its next pair as a real gate does. Gates of three rounds are drawn in the same way.
+// Exits with 99 if more than 1 % of the gates with equal sides fail.
 import { readFileSync } from 'node:fs';
 import process from 'node:process';
 import { seededRandom } from '../../dist/common/base/random.js';
-import { decide, dueLook } from '../../dist/harness/judge/gate/decide.js';
-import { defaultRules, STAGE_METRICS } from '../../dist/harness/judge/gate/metrics.js';
-import { CHANCE_PER_ROUND, decideRounds } from '../../dist/harness/judge/gate/rounds.js';
+import { decide } from '../../dist/harness/judge/gate/decide.js';
+import { defaultRules } from '../../dist/harness/judge/gate/metrics.js';
+import { nextPair } from '../../dist/harness/judge/gate/next-pair.js';
+import { BUDGET_S, LEAST_ROUNDS } from '../../dist/harness/judge/gate/rounds.js';
 
-const [gates = '1000', pairsPerGate = '50', ...given] = process.argv.slice(2);
-const files = given.length > 0 ? given : [new URL('../golden/gate/all-metrics.json', import.meta.url)];
-const recordings = files.flatMap((file) => {
-  const recorded = JSON.parse(readFileSync(file, 'utf8'));
-  return recorded.documents ?? recorded;
-});
-/** Successive pairs that are drawn together, so that bad times of the machine stay together. */
-const BLOCK = 5;
-const MOST_FALSE_ALARMS = 0.01;
+const [gates = '300', ...files] = process.argv.slice(2);
+const read = (file) => JSON.parse(readFileSync(file, 'utf8'));
+const machines = files.length > 0 ? { given: files.map(read).flatMap((one) => one.documents ?? one) } : read(new URL('../golden/gate/noise.json', import.meta.url));
 
-const SCENARIOS = [
+const MAX_FALSE_ALARMS = 0.01;
+/** With its restarts. Source: on two CPUs beside a busy one, a pair of all seven scenarios takes about 25 s. */
+const SCENARIO_S = 3.5;
+const RULES = defaultRules();
+const CANDIDATES = [
   { name: 'equal sides' },
   { name: 'CPU time +5 %', metric: 'cpuMsPerWrite', factor: 1.05 },
-  { name: 'syncs +5 %', metric: 'syncsPerWrite', factor: 1.05 },
-  { name: 'p50 +10 %', metric: 'writeP50Ms', factor: 1.1 },
-  { name: 'p50 -10 %', metric: 'writeP50Ms', factor: 0.9 },
+  { name: 'CPU time +10 %', metric: 'cpuMsPerWrite', factor: 1.1 },
+  { name: 'write p50 +20 %', metric: 'writeP50Ms', factor: 1.2 },
+  { name: 'list p50 +50 %', metric: 'listP50Ms', factor: 1.5 },
 ];
 
-/** A gate stops measuring what has passed, so only its first pairs have every metric. */
-const METRICS = new Set(recordings.flatMap(({ pairs }) => Object.keys(pairs[0].baseline)));
-const RULES = defaultRules([...METRICS]);
-const complete = recordings.map(({ pairs }) =>
-  pairs.filter(({ baseline }) => Object.keys(baseline).length >= Object.keys(pairs[0].baseline).length),
-);
+function draw(random, pairs) {
+  const { baseline, candidate } = pairs[random.below(pairs.length)];
+  return random.below(2) === 0 ? { baseline, candidate } : { baseline: candidate, candidate: baseline };
+}
 
-function drawPairs(random, { metric, factor }) {
+/** The metrics of each scenario, and the recorded pairs that have all of them. Those of the disks go with the single writer. */
+function scenariosOf(documents) {
+  const pairs = documents.flatMap((one) => one.pairs);
+  const byProfile = new Map();
+  for (const { metric, profile = 'gate/one-writer' } of documents[0].results) {
+    if (metric in pairs[0].baseline) byProfile.set(profile, [...(byProfile.get(profile) ?? []), metric]);
+  }
+  return [...byProfile.values()].map((metrics) => ({ metrics, pairs: pairs.filter((pair) => metrics.every((metric) => metric in pair.baseline)) }));
+}
+
+function replayPairs(random, scenarios, changed) {
   const pairs = [];
-  while (pairs.length < Number(pairsPerGate)) {
-    const recorded = complete[random.below(complete.length)];
-    const from = random.below(Math.max(1, recorded.length - BLOCK + 1));
-    for (const pair of recorded.slice(from, from + BLOCK)) {
-      const isSwapped = random.below(2) === 0;
-      const [baseline, candidate] = isSwapped ? [pair.candidate, pair.baseline] : [pair.baseline, pair.candidate];
-      const changed = metric === undefined ? candidate : { ...candidate, [metric]: candidate[metric] * factor };
-      pairs.push({ ...pair, baseline, candidate: changed });
+  let chosen = scenarios;
+  let elapsedS = 0;
+  while (chosen.length > 0) {
+    const pair = { baseline: {}, candidate: {} };
+    for (const scenario of chosen) {
+      const drawn = draw(random, scenario.pairs);
+      for (const metric of scenario.metrics) {
+        pair.baseline[metric] = drawn.baseline[metric];
+        pair.candidate[metric] = drawn.candidate[metric] * (metric === changed.metric ? changed.factor : 1);
+      }
     }
+    pairs.push(pair);
+    const pairS = SCENARIO_S * chosen.length;
+    elapsedS += pairS;
+    const next = nextPair(pairs, RULES, (elapsedS + pairS) / BUDGET_S.pairs);
+    chosen = scenarios.filter(({ metrics }) => metrics.some((metric) => next?.metrics.includes(metric)));
   }
-  return pairs.slice(0, Number(pairsPerGate));
+  return decide({ pairs }, RULES).verdict;
 }
 
-function replay(random, scenario) {
-  const pairs = drawPairs(random, scenario);
-  const taken = [];
-  for (let count = 1, next = 0; count <= pairs.length; count++) {
-    const look = dueLook(next, count, count / pairs.length);
-    if (look === undefined) continue;
-    const { verdict } = decide(pairs.slice(0, count), RULES, look, taken);
-    taken.push(look);
-    if (verdict !== 'inconclusive') return verdict;
-    next = look + 1;
-  }
-  return 'inconclusive';
-}
-
-const slices = complete.reduce((sum, pairs) => sum + 2 * pairs.length, 0);
-console.log(`${slices} recorded slices, ${gates} gates of ${pairsPerGate} pairs each`);
-for (const scenario of SCENARIOS) {
+function count(name, isEqual, replay) {
   const random = seededRandom(1);
-  const counts = { fail: 0, pass: 0, inconclusive: 0 };
-  for (let i = 0; i < Number(gates); i++) counts[replay(random, scenario)]++;
-  const percent = (count) => `${((100 * count) / Number(gates)).toFixed(2)} %`.padStart(9);
-  const { fail, pass, inconclusive } = counts;
-  console.log(
-    `${scenario.name.padEnd(14)} fail ${percent(fail)}  pass ${percent(pass)}  cannot tell ${percent(inconclusive)}`,
-  );
-  if (scenario.metric === undefined && fail / Number(gates) > MOST_FALSE_ALARMS) process.exitCode = 99;
+  const shares = { fail: 0, pass: 0, inconclusive: 0 };
+  for (let i = 0; i < Number(gates); i++) shares[replay(random)] += 1 / Number(gates);
+  const cells = Object.entries(shares).map(([verdict, share]) => `${verdict} ${(100 * share).toFixed(1).padStart(5)} %`);
+  console.log(`  ${name.padEnd(20)} ${cells.join('  ')}`);
+  if (isEqual && shares.fail > MAX_FALSE_ALARMS) process.exitCode = 99;
 }
 
-const rounds = JSON.parse(readFileSync(new URL('../golden/gate/rounds.json', import.meta.url), 'utf8')).equal.flat();
-const bothWays = rounds.flatMap((one) => [one, { baseline: one.candidate, candidate: one.baseline }]);
-console.log(`${rounds.length} recorded rounds of equal sides, each in both directions`);
-for (const { metric, worseIn, pairs } of decideRounds(bothWays, defaultRules(Object.keys(STAGE_METRICS)))) {
-  console.log(`${metric.padEnd(22)} over its limit in ${worseIn} of ${pairs}`);
-  if (worseIn > CHANCE_PER_ROUND * pairs) process.exitCode = 99;
+for (const [machine, documents] of Object.entries(machines)) {
+  const scenarios = scenariosOf(documents);
+  const rounds = documents.flatMap((one) => one.rounds ?? []);
+  const minPairs = Math.min(...scenarios.map(({ pairs }) => pairs.length));
+  console.log(`${machine}: at least ${minPairs} recorded pairs of each scenario, and ${rounds.length} rounds`);
+  for (const changed of CANDIDATES) count(changed.name, changed.metric === undefined, (random) => replayPairs(random, scenarios, changed));
+  if (rounds.length === 0) continue;
+  count('equal sides, rounds', true, (random) => decide({ rounds: Array.from({ length: LEAST_ROUNDS }, () => draw(random, rounds)) }, RULES).verdict);
 }

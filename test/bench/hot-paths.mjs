@@ -14,8 +14,7 @@ import process from 'node:process';
 import { setImmediate } from 'node:timers';
 import { fileURLToPath, pathToFileURL, URL } from 'node:url';
 import { Bench } from 'tinybench';
-import { holmAdjusted, pShiftAbove } from '../../dist/harness/results/stats/index.js';
-import { shiftOf } from '../../dist/harness/results/stats/signed-rank.js';
+import { holmAdjusted, pAboveZero, ratioOf } from '../../dist/harness/results/stats/index.js';
 
 const SMALLEST_EFFECT = 0.1;
 const FALSE_ALARMS = 0.01;
@@ -148,14 +147,14 @@ const results = Object.keys(pairs[0].now).flatMap((path) =>
     const logs = pairs.map(({ before, now }) =>
       Math.log(Math.max(least, now[path][what]) / Math.max(least, before[path][what])),
     );
-    return { path, what, logs, p: pShiftAbove(logs, Math.log1p(SMALLEST_EFFECT)) };
+    return { path, what, logs, p: pAboveZero(logs.map((log) => log - Math.log1p(SMALLEST_EFFECT))) };
   }),
 );
 const adjusted = holmAdjusted(results.map(({ p }) => p));
 results.forEach(({ path, what, logs }, i) => {
   const isWorse = adjusted[i] <= FALSE_ALARMS;
   if (isWorse) process.exitCode = 99;
-  const { estimate, interval } = shiftOf(logs, 0.05);
-  const [ratio, low, high] = [estimate, ...interval].map((log) => Math.exp(log).toFixed(2));
+  const found = ratioOf(logs.map((log) => ({ baseline: 1, candidate: Math.exp(log) })));
+  const [ratio, low, high] = [found.ratio, ...found.interval].map((one) => one.toFixed(2));
   console.log(`${path.padEnd(20)} ${what.padEnd(6)} ${ratio} x (${low} to ${high})${isWorse ? '  WORSE' : ''}`);
 });

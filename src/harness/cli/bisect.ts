@@ -1,5 +1,5 @@
 /** The exit codes of `gate --bisect`. Source: git-bisect(1), "Bisect run". */
-import { failedMetrics } from '../judge/gate/decide.ts';
+import { failedMetrics } from '../judge/gate/ranking.ts';
 import type { GateDocument } from '../results/gate.ts';
 import { CandidateError } from '../tasks/gate.ts';
 import { splitFlag } from './command-line.ts';

@@ -3,7 +3,7 @@ import { constants, copyFile, link, mkdir, open, readdir } from 'node:fs/promise
 import { join } from 'node:path';
 
 /** Resolves when the copy is on the disk, because the kernel would otherwise write it during a measurement. */
-export async function copyData(from: string, to: string): Promise<void> {
+export async function copyData(from: string, to: string, signal?: AbortSignal): Promise<void> {
   await mkdir(to, { recursive: true, mode: 0o700 });
   const entries = await readdir(from, { withFileTypes: true });
   // Only the last segment of the log is ever written again, so the others can be shared if the filesystem has links.
@@ -13,6 +13,7 @@ export async function copyData(from: string, to: string): Promise<void> {
     .sort()
     .slice(0, -1);
   for (const entry of entries) {
+    signal?.throwIfAborted();
     const [source, copy] = [join(from, entry.name), join(to, entry.name)];
     if (
       closed.includes(entry.name) &&
@@ -22,7 +23,7 @@ export async function copyData(from: string, to: string): Promise<void> {
       ))
     )
       continue;
-    if (entry.isDirectory()) await copyData(source, copy);
+    if (entry.isDirectory()) await copyData(source, copy, signal);
     // A .tmp file is the empty next segment of the log.
     else if (entry.isFile() && !entry.name.endsWith('.tmp')) {
       await copyFile(source, copy, constants.COPYFILE_FICLONE);

@@ -34,7 +34,7 @@ export async function awaitHealthy(
     signal?.throwIfAborted();
     if (member.failure !== undefined) throw new OperationError(member.failure);
     try {
-      const answer = await httpGet(url, HEALTH_TIMEOUT_MS, tls);
+      const answer = await httpGet(url, HEALTH_TIMEOUT_MS, tls, signal && { signal });
       if (answer.status === 200 && answer.body.includes('"true"')) return;
       last = `${answer.status} ${answer.body.trim()}`;
     } catch (error) {

@@ -67,12 +67,14 @@ export class MemberProcess implements Member {
     return this.child?.pid;
   }
 
-  start(): void {
+  /** `launcher`: a command that becomes the member, such as `taskset -c 1`. */
+  start(launcher: readonly string[] = []): void {
     const { file, args, terminateMs = DEFAULT_TERMINATE_MS } = this.command;
     this.expected = false;
     this.failure = undefined;
     this.log = [];
-    const child = spawn(file, [...args, ...this.moreArgs], terminateMs);
+    const [program, ...words] = [...launcher, file, ...args, ...this.moreArgs];
+    const child = spawn(program!, words, terminateMs);
     this.child = child;
     this.command.onProcess?.();
     // A script that stands for the binary can leave the real member behind, which would go on writing.

@@ -103,7 +103,7 @@ export async function spawnCluster(
       members,
       settings: settingsOf(flags, version),
       faults: faultsOf(members, awaitReady),
-      data: dataOf(folder, members, awaitReady, setUp),
+      data: dataOf(folder, members, awaitReady, setUp, options.signal),
       failure: () => {
         const failed = members.find((member) => member.failure !== undefined)?.failure;
         return failed === undefined ? links?.failure() : (fullVolumeError(root)?.message ?? failed);
@@ -184,33 +184,34 @@ function dataOf(
   members: readonly MemberProcess[],
   awaitReady: (member: MemberProcess) => Promise<void>,
   setUp: () => Promise<void>,
+  signal: AbortSignal | undefined,
 ): MemberData {
   let isSaved = false;
   const copyOf = (dataDir: string): string => `${dataDir}-copy`;
-  const start = async (): Promise<void> => {
-    for (const member of members) member.start();
+  const start = async (launcher?: readonly string[]): Promise<void> => {
+    for (const member of members) member.start(launcher);
     await Promise.all(members.map(awaitReady));
   };
-  const startAnew = async (fromCopy: boolean): Promise<void> => {
+  const startAnew = async (fromCopy: boolean, launcher?: readonly string[]): Promise<void> => {
     await Promise.all(members.map((member) => member.kill()));
     for (const { name, dataDir } of members) {
       await folder.removeEntry(name);
       mkdirSync(dataDir, { mode: 0o700 });
-      if (fromCopy) await copyData(copyOf(dataDir), dataDir);
+      if (fromCopy) await copyData(copyOf(dataDir), dataDir, signal);
     }
-    await start();
+    await start(launcher);
     if (!fromCopy) await setUp();
   };
   return {
     addFlags: (flags) => members.forEach((member) => member.moreArgs.push(...flags)),
     save: async () => {
       await Promise.all(members.map((member) => member.terminate()));
-      for (const { dataDir } of members) await copyData(dataDir, copyOf(dataDir));
+      for (const { dataDir } of members) await copyData(dataDir, copyOf(dataDir), signal);
       isSaved = true;
       await start();
     },
     reset: () => startAnew(isSaved),
-    clear: () => startAnew(false),
+    clear: (launcher) => startAnew(false, launcher),
   };
 }
 

@@ -106,8 +106,8 @@ export interface MemberData {
   readonly save: () => Promise<void>;
   /** Goes back to that copy, or to no data if there is none. */
   readonly reset: () => Promise<void>;
-  /** Deletes their data, but not the copy. */
-  readonly clear: () => Promise<void>;
+  /** Deletes their data, but not the copy. `launcher` goes before the command of each, for this start only. */
+  readonly clear: (launcher?: readonly string[]) => Promise<void>;
 }
 
 /** Faults for members started here, by the member's name. */

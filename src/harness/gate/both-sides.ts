@@ -63,9 +63,10 @@ export class SideLog {
 export type ObserverOf = (target: SliceTarget, side: Side) => Promise<(startMs: number) => Observer>;
 
 export class BothSides {
+  /** The first side is started, prepared and sent its load a moment before the other. */
+  order: readonly Side[];
   private readonly options: SideOptions;
   private readonly log: SideLog;
-  private readonly order: readonly Side[];
   private readonly running = new Map<Side, SliceTarget>();
   private readonly upkeep: Partial<Record<Side, Upkeep>> = {};
 
@@ -98,6 +99,10 @@ export class BothSides {
     await this.each((side) => this.openSide(side));
   }
 
+  interrupt(): void {
+    for (const running of this.running.values()) running.interrupt();
+  }
+
   async close(sides: readonly Side[] = SIDES): Promise<void> {
     for (const side of sides) {
       const left = await this.running.get(side)?.close();
@@ -113,7 +118,7 @@ export class BothSides {
     profile: Profile,
     seed: number,
   ): Promise<(startMs: number, observer?: Observer) => Promise<Slice>> {
-    const send = await this.blame(side, () => this.of(side).prepare(loads, profile, seed));
+    const send = await this.blame(side, () => this.of(side).prepare(loads, profile, seed, this.options.signal));
     return (startMs, observer) => this.blame(side, () => send(startMs, observer));
   }
 

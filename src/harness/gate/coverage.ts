@@ -1,6 +1,6 @@
 /** What a gate has covered, and what it has not. */
 import { COVERAGE_NOTE, type MetricResult } from '../results/gate.ts';
-import { isMemory, isOfStage, metricOf, STAGE_METRICS, type MetricName } from '../judge/gate/metrics.ts';
+import { isAllocation, isMemory, isOfStage, metricOf, STAGE_METRICS, type MetricName } from '../judge/gate/metrics.ts';
 import { formatBytes } from '../results/run/index.ts';
 import type { GatePlan, Scenario } from './scenarios.ts';
 
@@ -21,6 +21,7 @@ export function coverageNotes(
     })),
     ...stageSubjects(plan, judged),
     { text: 'CPU time', isJudged: judged.some((key) => key.includes('cpuMsPer')) },
+    { text: 'allocations', isJudged: judged.some(isAllocation) },
     { text: 'memory', isJudged: judged.some((key) => isMemory(key)) },
   ];
   const covered = subjects.filter(({ isJudged }) => isJudged).map(({ text }) => text);

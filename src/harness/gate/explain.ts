@@ -4,8 +4,8 @@ import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { SIDES, type Explanation, type Side } from '../results/gate.ts';
-import { memoryGrowth, timeGrowth, type Growth, type Stacks } from '../judge/gate/growth.ts';
-import { isMemory, isOfStage, type MetricName } from '../judge/gate/metrics.ts';
+import { growthOf, memoryGrowth, timeGrowth, type Growth, type Stacks } from '../judge/gate/growth.ts';
+import { isAllocation, isMemory, isOfStage, type MetricName } from '../judge/gate/metrics.ts';
 import { compacts, hasLaggingWatches, type Slice } from '../runner/index.ts';
 import { measuredMs } from '../workload/index.ts';
 import type { ObserverOf } from './both-sides.ts';
@@ -49,10 +49,12 @@ export function explainPairs(
   return explained(metric, options, async () => {
     if (isMemory(metric)) {
       // Memory is compared after the same work as in the gate.
-      const recorder: Recorder = (member) => async () => memoryIn([await heapProfile(member)]);
-      return ofMemory((await record((observerOf) => meter.repeat(given, observerOf), recorder, options)).recorded);
+      return ofMemory((await record((observerOf) => meter.repeat(given, observerOf), heapRecorder, options)).recorded);
     }
     const scenario = lengthened(given);
+    if (isAllocation(metric)) {
+      return ofAllocations(await record((observerOf) => meter.repeat(scenario, observerOf), heapRecorder, options));
+    }
     const seconds = measuredMs(scenario.profile) / 1_000 / (takesTurns(given.profile) ? LOADED_SHARE : 1);
     const run = await record((observerOf) => meter.repeat(scenario, observerOf), timeRecorder(seconds), options);
     return ofTime(run, busyMs(run.slices.candidate, scenario) - busyMs(run.slices.baseline, scenario));
@@ -131,6 +133,8 @@ async function record(
   return { recorded, slices };
 }
 
+const heapRecorder: Recorder = (member) => async () => memoryIn([await heapProfile(member)]);
+
 function timeRecorder(seconds: number): Recorder {
   return (member, startMs, isLoaded) => {
     const started = pause(member.clock, Math.max(0, startMs - member.clock.nowMs()));
@@ -143,6 +147,12 @@ function timeRecorder(seconds: number): Recorder {
 
 function ofMemory(recorded: Found['recorded']): Found {
   return { recorded, growth: memoryGrowth(stacksIn(recorded, () => 1)) };
+}
+
+/** As if both sides had answered as many requests as the candidate. */
+function ofAllocations({ recorded, slices }: Recorded): Found {
+  const { allocations } = stacksIn(recorded, (side) => slices.candidate.total.completed / slices[side].total.completed);
+  return { recorded, growth: growthOf('allocations', allocations) };
 }
 
 function ofTime({ recorded, slices }: Recorded, lostMs: number): Found {

@@ -22,11 +22,16 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
     'gate/reads',
     (slice) => ({
       readP50Ms: p50(slice, 'get pods'),
+      serializableReadP50Ms: p50(slice, 'serializable get pods'),
       listP50Ms: p50(slice, 'list pods'),
       keysOnlyP50Ms: p50(slice, 'list-keys pods'),
       countP50Ms: p50(slice, 'count pods'),
       ...('list pods' in slice.operations
-        ? { cpuMsPerPage: per(slice.use.cpuMs, slice.total.completed), memoryBytes: slice.use.rssBytes }
+        ? {
+            cpuMsPerPage: per(slice.use.cpuMs, slice.total.completed),
+            memoryBytes: slice.use.rssBytes,
+            ...heapFigures(slice, 'Page'),
+          }
         : {}),
     }),
   ],
@@ -35,6 +40,7 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
     (slice) => ({
       watchP50Ms: slice.deliveryMs.p50,
       cpuMsPerChange: per(slice.use.cpuMs, slice.total.completed),
+      ...heapFigures(slice, 'Change'),
       updateP50Ms: p50(slice, 'update pods'),
       deleteP50Ms: p50(slice, 'delete jobs'),
       leasedWriteP50Ms: p50(slice, 'create events'),
@@ -65,18 +71,12 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
       };
     },
   ],
-  [
-    'gate/many-writers',
-    ({ use, durationMs, total, generatorCpuShare }) => ({
-      cpuMsPerWrite: per(use.cpuMs, total.completed),
-      maxRatePerS: per(total.completed, (LOADED_SHARE * durationMs) / 1_000),
-      generatorCpuShare: shareOfTime(generatorCpuShare, LOADED_SHARE),
-    }),
-  ],
+  ['gate/many-writers', (slice) => ({ ...writeCosts(slice), ...writeRate(slice) })],
   [
     'gate/many-readers',
     (slice) => ({
       crowdedReadP50Ms: p50(slice, 'range'),
+      ...heapFigures(slice, 'Read'),
       cpuMsPerRead: per(slice.use.cpuMs, slice.total.completed),
     }),
   ],
@@ -89,19 +89,50 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
   ],
 ]);
 
+export function writeCosts(slice: Slice): Record<string, Figure> {
+  return { cpuMsPerWrite: per(slice.use.cpuMs, slice.total.completed), ...heapFigures(slice, 'Write') };
+}
+
+export function writeRate({ durationMs, total, generatorCpuShare }: Slice): Record<string, Figure> {
+  return {
+    maxRatePerS: per(total.completed, (LOADED_SHARE * durationMs) / 1_000),
+    generatorCpuShare: shareOfTime(generatorCpuShare, LOADED_SHARE),
+  };
+}
+
+/** About as many as gate/watches has. With fewer, the noise of reading /metrics hides what the requests allocate. */
+const MIN_REQUESTS_FOR_HEAP = 400;
+
 export function figuresOfProfile(name: string, withMemory: boolean): FiguresOf {
   return (slice) => ({
     ...Object.fromEntries(Object.keys(slice.operations).map((kind) => [`${name}.${kind}.p50Ms`, p50(slice, kind)])),
     [`${name}.p99Ms`]: slice.total.responseMs.p99,
     [`${name}.watchP50Ms`]: slice.deliveryMs.p50,
     [`${name}.cpuMsPerRequest`]: per(slice.use.cpuMs, slice.total.completed),
+    ...(slice.total.scheduled >= MIN_REQUESTS_FOR_HEAP && heapFigures(slice, 'Request', `${name}.`)),
     [`${name}.memoryBytes`]: withMemory ? slice.use.rssBytes : undefined,
   });
 }
 
-/** A running cluster has no counters of the kernel, and its memory depends on what it did before. */
-export function asIfRunning(slice: Slice): Slice {
-  return { ...slice, use: { ...slice.use, writtenBytes: undefined, writeCalls: undefined, rssBytes: undefined } };
+function heapFigures({ use, total }: Slice, request: string, prefix = ''): Record<string, Figure> {
+  return {
+    [`${prefix}allocationsPer${request}`]: per(use.allocations, total.completed),
+    [`${prefix}allocatedBytesPer${request}`]: per(use.allocatedBytes, total.completed),
+  };
+}
+
+/**
+ * Leaves out what cannot be compared. A running cluster has no counters of the kernel, its memory depends on what it did before, and it
+ * also allocates for its other clients. A server that is not written in Go counts no allocations.
+ */
+export function comparable(slice: Slice, other: Slice, hasRunningSide: boolean): Slice {
+  const lacksAllocations = hasRunningSide || other.use.allocations === undefined;
+  const use = {
+    ...slice.use,
+    ...(hasRunningSide && { writtenBytes: undefined, writeCalls: undefined, rssBytes: undefined }),
+    ...(lacksAllocations && { allocations: undefined, allocatedBytes: undefined }),
+  };
+  return { ...slice, use };
 }
 
 export const DISK_HISTOGRAMS = [

@@ -1,21 +1,20 @@
 /** Measures a gate until it is decided or its time is up: first the pairs, then the rounds in which both sides stay up. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import { decide, dueLook, failedMetrics, gateVerdict, LOOKS, openMetrics } from '../judge/gate/decide.ts';
-import type { Decision, MetricRuling } from '../judge/gate/decide.ts';
-import { SIDES, type GateDocument, type MetricResult, type Pair, type Round } from '../results/gate.ts';
+import { decide, isUndecided } from '../judge/gate/decide.ts';
+import { SIDES, type GateDocument, type Pair, type Round } from '../results/gate.ts';
 import type { ProgressReporter } from '../results/progress.ts';
-import { isToBlame, judgeFaults } from '../judge/gate/faults.ts';
+import { isToBlame } from '../judge/gate/faults.ts';
 import { isOfStage, METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
-import { decideRounds } from '../judge/gate/rounds.ts';
-import { wordedDecision, wordedFault, type WordedDecision } from '../report/wording/gate.ts';
-import { mayWrite } from '../runner/index.ts';
+import { nextPair } from '../judge/gate/next-pair.ts';
+import { failedMetrics } from '../judge/gate/ranking.ts';
+import { wordedDecision, type WordedDecision } from '../report/wording/gate.ts';
 import { SideLog, sideFailuresOf } from './both-sides.ts';
 import { coverageNotes } from './coverage.ts';
 import { explainPairs, explainRounds, mostExplainS, type Explained, type ExplainOptions } from './explain.ts';
 import { PairMeter } from './pairs.ts';
 import { RoundMeter } from './rounds.ts';
-import type { Scenario } from './scenarios.ts';
+import { measuresDisk, type Scenario } from './scenarios.ts';
 
 export interface GateOptions extends ExplainOptions {
   readonly mayExplain: boolean;
@@ -28,7 +27,7 @@ export interface GateMeasurement
   extends
     WordedDecision,
     Pick<SideLog, 'versions' | 'snapshots'>,
-    Pick<GateDocument, 'durationS' | 'pairs' | 'rounds' | 'partial' | 'notes'> {
+    Pick<GateDocument, 'durationS' | 'pairs' | 'rounds' | 'partial'> {
   readonly explained?: Explained | undefined;
 }
 
@@ -69,19 +68,15 @@ class Gate {
   readonly log = new SideLog();
   readonly pairMeter: PairMeter;
   private readonly roundMeter: RoundMeter | undefined;
-  private decision: Decision | undefined;
   private readonly options: GateOptions;
   private readonly startMs: number;
   /** Ends an explanation that takes too long. */
   private readonly overdue = new AbortController();
-  /** Those with a metric that is not decided. They get all the time that is left. */
-  private scenarios: readonly Scenario[];
 
   constructor(options: GateOptions) {
     const { plan, clock, signal } = options;
     this.options = { ...options, signal: AbortSignal.any([signal, this.overdue.signal]) };
     this.startMs = clock.nowMs();
-    this.scenarios = plan.scenarios;
     this.pairMeter = new PairMeter(this.options, this.log);
     const isJudged = this.stageRules().length > 0;
     this.roundMeter = plan.stage && isJudged ? new RoundMeter(plan.stage, this.options, this.log) : undefined;
@@ -93,11 +88,11 @@ class Gate {
     const stageS = roundMeter?.stage.budgetS ?? 0;
     const pairs = { phase: 'measuring both sides in pairs', aboutS: plan.budgetS - stageS, mayEndEarly: true };
     const rounds = { phase: 'measuring clusters of three members', aboutS: stageS };
-    progress.plan([...(this.scenarios.length > 0 ? [pairs] : []), ...(roundMeter ? [rounds] : [])]);
-    if (this.scenarios.length > 0) {
+    progress.plan([...(plan.scenarios.length > 0 ? [pairs] : []), ...(roundMeter ? [rounds] : [])]);
+    if (plan.scenarios.length > 0) {
       progress.begin(pairs);
-      await this.measurePairs(pairs.aboutS);
-      if (this.decision === undefined || this.decision.verdict === 'fail') return;
+      const wasServed = await this.measurePairs(pairs.aboutS);
+      if (!wasServed || decide({ pairs: this.pairs }, this.rules()).verdict === 'fail') return;
     }
     if (roundMeter === undefined) return;
     progress.begin(rounds);
@@ -109,32 +104,25 @@ class Gate {
     const { pairs, rounds, log } = this;
     const { plan, signal } = this.options;
     const { scenarioOf, memberOf } = this.pairMeter;
-    const ofPairs = this.decision ?? decide(pairs, this.rules(), LOOKS.length - 1);
-    const decision = wordedDecision({ ...ofPairs, results: [...ofPairs.results, ...this.stageResults()] });
-    const faults = judgeFaults(log.faults, signal.aborted).map(wordedFault);
-    const results = [
-      ...faults
-        .filter(({ verdict }) => verdict !== 'pass')
-        .map((fault): MetricResult => ({ metric: 'candidate', action: 'fail', pairs: pairs.length, ...fault })),
-      ...decision.results.map((result) => ({
-        ...result,
-        member: memberOf.get(result.metric),
-        profile: (isOfStage(result.metric) ? plan.stage : scenarioOf.get(result.metric))?.name,
-      })),
-    ];
+    const planned = { ...(plan.scenarios.length > 0 && { pairs }), ...(this.roundMeter && { rounds }) };
+    const evidence = { ...planned, faults: log.faults, isCutShort: signal.aborted };
+    const decision = wordedDecision(decide(evidence, this.rules()), pairs.length);
+    const results = decision.results.map((result) => ({
+      ...result,
+      member: memberOf.get(result.metric),
+      profile: (isOfStage(result.metric) ? plan.stage : scenarioOf.get(result.metric))?.name,
+    }));
     const leftOut = [...plan.leftOut, ...[...log.unseen].map((member) => `the disk of ${member} (no metrics)`)];
-    const excused = faults.filter(({ verdict }) => verdict === 'pass').map(({ text }) => text);
     return {
       ...decision,
       results,
-      verdict: gateVerdict(results),
       durationS: this.elapsedS(),
       versions: log.versions,
       snapshots: log.snapshots,
       pairs,
       ...(rounds.length > 0 && { rounds }),
       partial: signal.aborted,
-      notes: [...coverageNotes({ ...plan, leftOut }, scenarioOf, results), ...excused],
+      notes: [...coverageNotes({ ...plan, leftOut }, scenarioOf, results), ...decision.notes],
     };
   }
 
@@ -152,54 +140,49 @@ class Gate {
     const timer = options.clock.after(1_000 * totalS, () => this.overdue.abort());
     try {
       if (isOfStage(metric)) return await explainRounds(metric, roundMeter!, options);
-      // The metrics of the disks come from all scenarios that write.
-      const writing = options.plan.scenarios.find(({ profile }) => mayWrite(profile));
-      return await explainPairs(metric, pairMeter.scenarioOf.get(metric) ?? writing!, pairMeter, options);
+      return await explainPairs(metric, this.scenariosFor([metric])[0]!, pairMeter, options);
     } finally {
       timer.cancel();
     }
   }
 
+  /** If the planned rounds do not decide, more follow in the time that the pairs have left. */
   private async measureRounds(meter: RoundMeter): Promise<void> {
-    const { rounds: count } = meter.stage;
-    for (let number = 1; number <= count; number++) {
-      const tell = (): void => this.tell(`three members, round ${number} of ${count}`);
+    const { budgetS } = this.options.plan;
+    const planned = meter.stage.rounds;
+    for (let number = 1; ; number++) {
+      const beforeS = this.elapsedS();
+      const tell = (): void => this.tell(`three members, round ${number} of ${Math.max(number, planned)}`);
       tell();
-      const round = await this.served(() => meter.measure(number, tell), this.options.plan.budgetS);
+      const round = await this.served(() => meter.measure(number, tell), budgetS);
       if (round === undefined) return;
       this.rounds.push(round);
-      if (gateVerdict(this.stageResults()) === 'fail') return;
+      const { verdict, results } = decide({ rounds: this.rounds }, this.stageRules());
+      if (verdict === 'fail') return;
+      const nextEndS = 2 * this.elapsedS() - beforeS;
+      if (number >= planned && (nextEndS > budgetS || !results.some(isUndecided))) return;
     }
   }
 
-  private async measurePairs(budgetS: number): Promise<void> {
-    const { plan, rulesFor } = this.options;
-    const measure = (number: number): Promise<Pair | undefined> =>
-      this.served(() => this.pairMeter.measure(this.scenarios, number, rulesFor(['failoverMs']).length > 0), budgetS);
-    this.tell(`${plan.backup ? 'restoring and ' : plan.databaseBytes > 0 ? 'filling and ' : ''}warming up`);
-    // The first pair fills caches and lets the generators optimize their code. It is not judged.
-    if ((await measure(0)) === undefined) return;
-    this.keepScenariosOf(this.rules());
-    let longestS = 0;
-    const taken: number[] = [];
-    for (let number = 1, next = 0; ; number++) {
+  /** False if a side did not serve the load. */
+  private async measurePairs(budgetS: number): Promise<boolean> {
+    const { plan } = this.options;
+    let { scenarios } = plan;
+    let metrics: readonly MetricName[] = this.rules().map(({ metric }) => metric);
+    this.tell(`${plan.backup ? 'restoring and ' : plan.databaseBytes > 0 ? 'filling and ' : ''}screening, pair 1`);
+    for (let number = 1; ; number++) {
       const beforeS = this.elapsedS();
-      this.tell(`pair ${number}`);
-      const pair = await measure(number);
-      if (pair === undefined) return;
+      const measure = (): Promise<Pair> => this.pairMeter.measure(scenarios, number, metrics.includes('failoverMs'));
+      const pair = await this.served(measure, budgetS);
+      if (pair === undefined) return false;
       this.pairs.push(pair);
-      longestS = Math.max(longestS, this.elapsedS() - beforeS);
-      const look = dueLook(next, number, (this.elapsedS() + longestS) / budgetS);
-      if (look === undefined) continue;
-      next = look + 1;
-      const decision = decide(this.pairs, this.rules(), look, taken);
-      taken.push(look);
-      const undecided = openMetrics(decision);
-      if (undecided.length === 0 || next === LOOKS.length) {
-        this.decision = decision;
-        return;
-      }
-      this.keepScenariosOf(undecided);
+      // The first pair has also filled the databases, so it does not tell how long the next one takes.
+      const pairS = number === 1 ? 0 : this.elapsedS() - beforeS;
+      const next = nextPair(this.pairs, this.rules(), (this.elapsedS() + pairS) / budgetS);
+      if (next === undefined) return true;
+      metrics = next.metrics;
+      scenarios = this.scenariosFor(metrics);
+      this.tell(`${next.step}, pair ${number + 1}`);
     }
   }
 
@@ -220,16 +203,12 @@ class Gate {
     return this.options.rulesFor(METRIC_NAMES.filter(isOfStage));
   }
 
-  private stageResults(): MetricRuling[] {
-    return decideRounds(this.rounds, this.stageRules());
-  }
-
-  private keepScenariosOf(wanted: readonly { readonly metric: MetricName }[]): void {
-    const needed = new Set(wanted.map(({ metric }) => this.pairMeter.scenarioOf.get(metric)));
-    const needsWrites = wanted.some(({ metric }) => this.pairMeter.memberOf.has(metric));
-    this.scenarios = this.options.plan.scenarios.filter(
-      (one) => needed.has(one) || (needsWrites && mayWrite(one.profile)),
-    );
+  private scenariosFor(metrics: readonly MetricName[]): Scenario[] {
+    const { scenarioOf, memberOf } = this.pairMeter;
+    const needed = new Set(metrics.map((metric) => scenarioOf.get(metric)));
+    // The metrics of the disks come from all scenarios that write.
+    const needsWrites = metrics.some((metric) => memberOf.has(metric));
+    return this.options.plan.scenarios.filter((one) => needed.has(one) || (needsWrites && measuresDisk(one)));
   }
 
   /** Repeats what a side did not serve. Undefined if the candidate is to blame, or if both have failed and the time is up. */

@@ -3,13 +3,12 @@ import { definedOf } from '../../common/base/defined.ts';
 import type { Random } from '../../common/base/random.ts';
 import { SIDES, type Pair, type Side } from '../results/gate.ts';
 import type { MetricName } from '../judge/gate/metrics.ts';
-import { mayWrite, SLICE_START_AFTER_MS, SliceLoads, type Observer, type Slice } from '../runner/index.ts';
-import type { Profile } from '../workload/index.ts';
+import { SLICE_START_AFTER_MS, SliceLoads, type Observer, type Slice } from '../runner/index.ts';
 import { BothSides, type ObserverOf, type SideLog, type SideOptions } from './both-sides.ts';
 import { syncMs } from './disk-witness.ts';
-import { asIfRunning, DISK_HISTOGRAMS, slowestMember } from './figures.ts';
+import { comparable, DISK_HISTOGRAMS, slowestMember } from './figures.ts';
 import { PROFILER_FLAG } from './profiler.ts';
-import type { Scenario } from './scenarios.ts';
+import { measuresDisk, type Scenario } from './scenarios.ts';
 import { inTurns, takesTurns } from './turns.ts';
 
 export interface PairOptions extends SideOptions {
@@ -25,7 +24,7 @@ export class PairMeter {
   /** One for each side. They change sides at random, so that a difference between the sides cannot come from the generators. */
   private readonly loads: readonly [SliceLoads, SliceLoads];
   private readonly sides: BothSides;
-  private readonly onAbort = (): void => this.loads.forEach((loads) => loads.stop());
+  private readonly onAbort = (): void => [...this.loads, this.sides].forEach((one) => one.interrupt());
 
   constructor(options: PairOptions, log: SideLog) {
     this.options = options;
@@ -48,23 +47,26 @@ export class PairMeter {
   async measure(scenarios: readonly Scenario[], seed: number, withFailover: boolean): Promise<Pair> {
     const { sides } = this;
     const { clock, random } = this.options;
+    const order = random.below(2) === 0 ? SIDES : SIDES.toReversed();
+    sides.order = order;
     await sides.open();
     const firstOnEmpty = scenarios.findIndex(({ isOnEmpty }) => isOnEmpty);
     if (firstOnEmpty !== 0) await sides.each((side) => this.renew(side, scenarios));
     const folder = sides.sharedFolder();
     const diskMs = folder === undefined ? undefined : await syncMs(clock, folder);
-    const order = random.below(2) === 0 ? SIDES : SIDES.toReversed();
     const loads = random.below(2) === 0 ? this.loads : this.loads.toReversed();
     const figures: Record<Side, Record<MetricName, number>> = { baseline: {}, candidate: {} };
     const hasRunningSide = SIDES.some((side) => this.options[side].kind === 'endpoints');
     const writing: Record<Side, Slice[]> = { baseline: [], candidate: [] };
     for (const scenario of scenarios) {
-      if (scenario === scenarios[firstOnEmpty] || scenario.isOnFresh) await sides.each((side) => this.clear(side));
-      const slices = await this.measureSlices(scenario.profile, order, loads, seed);
+      if (scenario === scenarios[firstOnEmpty] || scenario.isOnFresh)
+        await sides.each((side) => this.clear(side, scenario.launcher));
+      const slices = await this.measureSlices(scenario, order, loads, seed);
       sides.checkSyncs(slices, scenario.profile);
       for (const side of SIDES) {
-        if (mayWrite(scenario.profile)) writing[side].push(slices[side]);
-        const own = definedOf(scenario.figuresOf(hasRunningSide ? asIfRunning(slices[side]) : slices[side]));
+        if (measuresDisk(scenario)) writing[side].push(slices[side]);
+        const other = side === 'baseline' ? slices.candidate : slices.baseline;
+        const own = definedOf(scenario.figuresOf(comparable(slices[side], other, hasRunningSide)));
         Object.assign(figures[side], own);
         for (const metric of Object.keys(own)) this.scenarioOf.set(metric, scenario);
       }
@@ -87,7 +89,9 @@ export class PairMeter {
     for (const side of SIDES) sides.of(side).target.data?.addFlags([PROFILER_FLAG]);
     await sides.each((side) => (scenario.isOnEmpty ? this.clear(side) : this.renew(side, [scenario])));
     const observe = await sides.each((side) => observerOf(sides.of(side), side));
-    return this.measureSlices(scenario.profile, SIDES, this.loads, 0, (side, startMs) => observe[side](startMs));
+    return this.measureSlices({ profile: scenario.profile }, SIDES, this.loads, 0, (side, startMs) =>
+      observe[side](startMs),
+    );
   }
 
   private async renew(side: Side, scenarios: readonly Scenario[]): Promise<void> {
@@ -104,12 +108,12 @@ export class PairMeter {
     }
   }
 
-  private clear(side: Side): Promise<void> {
-    return this.sides.blame(side, () => this.sides.of(side).clear());
+  private clear(side: Side, launcher?: readonly string[]): Promise<void> {
+    return this.sides.blame(side, () => this.sides.of(side).clear(launcher));
   }
 
   private async measureSlices(
-    profile: Profile,
+    { profile, launcher }: Pick<Scenario, 'profile' | 'launcher'>,
     order: readonly Side[],
     loads: readonly SliceLoads[],
     seed: number,
@@ -118,7 +122,7 @@ export class PairMeter {
     const { sides } = this;
     const { clock, signal } = this.options;
     const start = await sides.each((side) => {
-      const own = takesTurns(profile) ? inTurns(profile, side === order[0]) : profile;
+      const own = takesTurns(profile) && launcher === undefined ? inTurns(profile, side === order[0]) : profile;
       return sides.prepare(side, loads[SIDES.indexOf(side)]!, own, seed);
     });
     const send = async (side: Side, nowMs: number): Promise<Slice> => {

@@ -70,7 +70,8 @@ export class RoundMeter {
     const sides = await this.start(order);
     const loads = order.map((side) => new SliceLoads(clock, { workers }, (record) => onSecond(side, record)));
     const stop = (): void => loads.forEach((one) => one.stop());
-    signal.addEventListener('abort', stop);
+    const interrupt = (): void => [...loads, sides].forEach((one) => one.interrupt());
+    signal.addEventListener('abort', interrupt);
     try {
       const start = await sides.each((side) => sides.prepare(side, loads[order.indexOf(side)]!, profile, seed));
       const observe = await sides.each((side) => observerOf(sides.of(side), side));
@@ -83,7 +84,7 @@ export class RoundMeter {
       sides.checkSyncs(slices, profile);
       return slices;
     } finally {
-      signal.removeEventListener('abort', stop);
+      signal.removeEventListener('abort', interrupt);
       await Promise.all(loads.map((one) => one.quit()));
       await sides.close();
     }

@@ -4,7 +4,7 @@ import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
 import { formatShare } from '../results/run/index.ts';
 import {
-  defaultEffectOf,
+  defaultLimits,
   knownMetric,
   METRIC_NAMES,
   metricOf,
@@ -22,12 +22,19 @@ const RulesSchema = z.strictObject({
   schemaVersion: z.literal(1, 'write 1, without quotes'),
   metrics: z.record(
     MetricSchema,
-    z.strictObject({
-      /** The smallest change that matters. */
-      smallestEffect: ShareSchema.optional(),
-      /** `warn`: shown, but never decides. `off`: not compared. */
-      action: z.enum(['fail', 'warn', 'off'], 'use fail, warn or off').optional(),
-    }),
+    z
+      .strictObject({
+        /** The smallest change that matters. */
+        smallestEffect: ShareSchema.optional(),
+        /** The change that a pass must rule out. */
+        margin: ShareSchema.optional(),
+        /** `warn`: shown, but never decides. `off`: not compared. */
+        action: z.enum(['fail', 'warn', 'off'], 'use fail, warn or off').optional(),
+      })
+      .refine(({ smallestEffect = 0, margin = Infinity }) => margin >= smallestEffect, {
+        path: ['margin'],
+        error: 'it is below smallestEffect: write the wider limit here, as in { smallestEffect: 2%, margin: 10% }',
+      }),
   ),
 });
 
@@ -59,9 +66,13 @@ export function parseRules(
 ): Rule[] {
   const { metrics } = parse(RulesSchema, data, file);
   return names.flatMap((metric) => {
-    const { smallestEffect = defaultEffectOf(metric, hasBackup), action = metricOf(metric).action } =
-      metrics[metric] ?? {};
-    return action === 'off' ? [] : [{ metric, smallestEffect, action }];
+    const own = metrics[metric] ?? {};
+    const defaults = defaultLimits(metric, hasBackup);
+    // Whoever names only one limit expects that a pass rules it out.
+    const margin = own.margin ?? own.smallestEffect ?? defaults.margin;
+    const smallestEffect = own.smallestEffect ?? Math.min(defaults.smallestEffect, margin);
+    const action = own.action ?? metricOf(metric).action;
+    return action === 'off' ? [] : [{ metric, smallestEffect, margin, action }];
   });
 }
 
@@ -98,7 +109,9 @@ export function acceptRegressions(rules: readonly Rule[], data: unknown, file: s
       const [widest] = valid
         .filter(({ metric, upTo }) => metric === rule.metric && upTo > rule.smallestEffect)
         .sort((a, b) => b.upTo - a.upTo);
-      return widest === undefined ? rule : { ...rule, smallestEffect: widest.upTo, acceptedUntil: widest.until };
+      if (widest === undefined) return rule;
+      const { upTo, until } = widest;
+      return { ...rule, smallestEffect: upTo, margin: Math.max(rule.margin, upTo), acceptedUntil: until };
     }),
     notes: accepted.map(({ metric, upTo, reason, commit, until }) => {
       const state = today <= until ? `may be worse by ${formatShare(upTo)}` : 'was accepted only';

@@ -2,11 +2,11 @@
 import { UsageError } from '../../common/base/errors.ts';
 import type { Backup } from '../backup/for-load.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import { budgetOfRoundsS, LEAST_ROUNDS, roundsIn } from '../judge/gate/rounds.ts';
-import { compacts, hasLargePreload, loadProfile } from '../runner/index.ts';
+import { BUDGET_S, DEFAULT_BUDGET_S, roundsIn } from '../judge/gate/rounds.ts';
+import { compacts, hasLargePreload, loadProfile, mayWrite } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
-import { DEFAULT_FIGURES, figuresOfProfile, type FiguresOf } from './figures.ts';
-import { condensed } from './turns.ts';
+import { DEFAULT_FIGURES, figuresOfProfile, writeCosts, writeRate, type FiguresOf } from './figures.ts';
+import { condensed, LOADED_SHARE } from './turns.ts';
 
 export interface Scenario {
   /** As `--profile` takes it. */
@@ -18,14 +18,16 @@ export interface Scenario {
   readonly figuresOf: FiguresOf;
   /** It runs on an empty database, as do all after it. */
   readonly isOnEmpty?: boolean;
-  /** The sides start anew for it, because it is judged by the most memory that they ever had. */
+  /** The sides start anew for it: to be pinned, or because it is judged by the most memory that they ever had. */
   readonly isOnFresh?: boolean;
+  /** Starts both sides on the same CPU. They then get the load at the same time instead of in turns. */
+  readonly launcher?: readonly string[];
 }
 
 /** The load under which both sides stay up. Its profile is that of one round. */
 export interface Stage extends Pick<Scenario, 'name' | 'subject' | 'profile'> {
   readonly rounds: number;
-  /** Its part of the gate's. */
+  /** Its part of the gate's time budget. */
   readonly budgetS: number;
 }
 
@@ -49,6 +51,8 @@ interface Wishes {
   readonly databaseBytes: number | undefined;
   readonly backup?: Backup | undefined;
   readonly budgetS?: number | undefined;
+  /** Absent if this machine cannot pin. */
+  readonly launcher?: readonly string[] | undefined;
   readonly allowFill: boolean;
   readonly allowCompaction: boolean;
 }
@@ -62,15 +66,13 @@ export const DEFAULT_DATABASE_BYTES = 128 * 1024 ** 2;
 const ON_EMPTY = ['gate/one-writer', 'gate/many-writers', 'gate/many-readers'];
 /** It brings its own history. With a longer one, the raft log that etcd 3.5 keeps in memory would hide what the watches cost. */
 const LAGGING = 'gate/lagging-watches';
+const WRITERS = 'gate/many-writers';
 const READS = 'gate/reads';
 const COMPACTION = 'gate/compaction';
 
 export const STAGE = 'gate/cluster';
 /** The fewest that replicate and survive a failure, as control planes have them. */
 export const STAGE_MEMBERS = 3;
-/** Without --time-budget. A given one is divided in the same proportion. */
-const BUDGET_S = { stage: budgetOfRoundsS(LEAST_ROUNDS), pairs: 300 };
-export const DEFAULT_BUDGET_S = BUDGET_S.stage + BUDGET_S.pairs;
 /** Three members cannot share an address, a name or a folder. */
 const OF_ONE_MEMBER = /^--?(listen-|advertise-|initial-advertise-|initial-cluster=|config-file|data-dir|wal-dir|name=)/;
 
@@ -135,13 +137,40 @@ function planPairs(wishes: Wishes, hasRunningSide: boolean): Omit<GatePlan, 'bud
   }
   scenarios.sort((a, b) => Number(a.isOnEmpty ?? false) - Number(b.isOnEmpty ?? false));
   const isFilled = scenarios.some(({ isOnEmpty }) => !isOnEmpty);
-  return { scenarios, databaseBytes: isFilled ? databaseBytes : 0, backup: wishes.backup, leftOut };
+  return {
+    scenarios: withDuet(scenarios, wishes.launcher),
+    databaseBytes: isFilled ? databaseBytes : 0,
+    backup: wishes.backup,
+    leftOut,
+  };
+}
+
+/**
+ * On one CPU, the kernel switches between the sides every few milliseconds, so both meet the same noise. That suits the cost of a write.
+ * It would hide waits for locks, so the rate keeps its turns on all CPUs.
+ *
+ * Source: Bulej et al., "Duet Benchmarking: Improving Measurement Accuracy in the Cloud" (2020).
+ */
+function withDuet(scenarios: readonly Scenario[], launcher: Scenario['launcher']): readonly Scenario[] {
+  const writers = scenarios.find(({ name, isOnEmpty }) => name === WRITERS && isOnEmpty);
+  if (writers === undefined || launcher === undefined) return scenarios;
+  const inTurns = scenarios.map((one) => (one === writers ? { ...one, figuresOf: writeRate } : one));
+  const subject = 'the cost of a write, with both sides on one CPU';
+  // As long as the turns of both sides together.
+  const phases = writers.profile.phases.map((phase) => ({ ...phase, duration: phase.duration / LOADED_SHARE }));
+  const profile = { ...writers.profile, phases };
+  return [...inTurns, { ...writers, subject, profile, figuresOf: writeCosts, isOnFresh: true, launcher }];
+}
+
+/** On one CPU, the time of a sync includes the wait for that CPU. */
+export function measuresDisk({ profile, launcher }: Scenario): boolean {
+  return mayWrite(profile) && launcher === undefined;
 }
 
 function bySource({ name, profile, figuresOf }: Scenario): Scenario[] {
   return profile.sources.map((source) => ({
     name,
-    subject: source.name.replace('-lists', ' lists'),
+    subject: source.name.replace(/-(?=lists|reads)/, ' '),
     profile: { ...profile, sources: [source] },
     figuresOf,
   }));

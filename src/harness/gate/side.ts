@@ -13,6 +13,8 @@ type Variables = Readonly<Record<string, string | undefined>>;
 const DEFAULT_MEMBERS = 1;
 const MOST_MEMBERS = 9;
 
+const ENDPOINTS = /^(https?:\/\/)?[^/\s]+:\d+\/?(,|$)/;
+
 /** The version of a side that names a released etcd, such as 3.6.16, instead of a binary. */
 export function versionOf(side: TargetSpec): string | undefined {
   return side.kind === 'etcd' ? /^v?(\d+\.\d+\.\d+)$/.exec(side.binary)?.[1] : undefined;
@@ -27,7 +29,7 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
   if (/^v?\d+(\.\d+)?$/.test(what)) {
     throw new UsageError(`${flag}: '${what}' is not a complete version: write all three numbers, such as 3.6.16`);
   }
-  if (/^(https?:\/\/)?[^/\s]+:\d+\/?(,|$)/.test(what)) {
+  if (ENDPOINTS.test(what)) {
     const settings = { ...settingsFromEnvironment(env), ...accessOf(words, flag, env), endpoints: what.split(',') };
     return { kind: 'endpoints', connection: controlOptions(settings) };
   }
@@ -55,6 +57,15 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
   if (what === 'bundled') return { kind: 'bundled', ...shared, ...(diskModel === undefined ? {} : { diskModel }) };
   if (diskModel !== undefined) throw new UsageError(`${flag}: disk-model needs 'bundled' instead of '${what}'`);
   return { kind: 'etcd', binary: what, ...shared };
+}
+
+/** The names of the flags and settings in which two sides differ, without their values. Undefined unless they start the same program. */
+export function changesBetween(baseline: string, candidate: string): string[] | undefined {
+  const [program = '', ...before] = wordsOf(baseline.trim());
+  const [otherProgram, ...after] = wordsOf(candidate.trim());
+  if (program !== otherProgram || ENDPOINTS.test(program)) return undefined;
+  const changed = [...before, ...after].filter((word) => before.includes(word) !== after.includes(word));
+  return [...new Set(changed.map((word) => word.split('=')[0]!))];
 }
 
 /** A space ends a word, unless it is a part of a path that exists: `/mnt/new disk/etcd` or `data-root=/mnt/new disk`. */

@@ -3,7 +3,7 @@
  * both alike.
  *
  * Source: Bulej et al., "Duet Benchmarking: Improving Measurement Accuracy in the Cloud" (2020), for the idea. Turns replace their
- * simultaneous load, because two loads would compete for the CPUs of a small runner.
+ * simultaneous load, because two loads would wait for each other's syncs, and for the CPUs of a small runner.
  */
 import { fitProfile, measuredMs, type Profile, type Source, withPlainSources } from '../workload/index.ts';
 import { compacts, hasLaggingWatches } from '../runner/index.ts';

@@ -118,12 +118,19 @@ export function stolenSeconds(tree: Tree): number {
   return ticks.length === 0 ? 0 : sum(ticks) / ticks.length / TICKS_PER_SECOND;
 }
 
+/** The numbers of the CPUs on which a process may run. Empty if the kernel does not tell. */
+export function allowedCpus(tree: Tree, pid: number): number[] {
+  const list = /^Cpus_allowed_list:\s*(\S+)/m.exec(tree.text(`/proc/${pid}/status`) ?? '')?.[1] ?? '';
+  return [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, from, to = from]) =>
+    Array.from({ length: Number(to) - Number(from) + 1 }, (_, i) => Number(from) + i),
+  );
+}
+
 /** How long the CPUs on which a process may run have had nothing to do, all together. Undefined if the kernel does not tell. */
 export function idleSeconds(tree: Tree, pid: number): number | undefined {
-  const allowed = /^Cpus_allowed_list:\s*(\S+)/m.exec(tree.text(`/proc/${pid}/status`) ?? '')?.[1] ?? '';
-  const ranges = [...allowed.matchAll(/(\d+)(?:-(\d+))?/g)].map(([, from, to = from]) => [Number(from), Number(to)]);
+  const allowed = allowedCpus(tree, pid);
   const cpus = [...(tree.text('/proc/stat') ?? '').matchAll(/^cpu(\d+)(?: \d+){3} (\d+) (\d+)/gm)];
-  const own = cpus.filter(([, cpu]) => ranges.some(([from, to]) => from! <= Number(cpu) && Number(cpu) <= to!));
+  const own = cpus.filter(([, cpu]) => allowed.includes(Number(cpu)));
   // A CPU that waits for a disk is free too.
   return sumIfKnown(own.map(([, , idle, ioWait]) => (Number(idle) + Number(ioWait)) / TICKS_PER_SECOND));
 }

@@ -31,9 +31,16 @@ export function profileNames(): string[] {
     .sort();
 }
 
+/** The scenarios of the gate, as `--profile` takes them. */
+export function gateProfileNames(): string[] {
+  return projectFiles('profiles/gate')
+    .map((file) => `gate/${basename(file, EXTENSION)}`)
+    .sort();
+}
+
 /** The text of a shipped profile or of a file. Throws UsageError if there is none. */
 export function profileText(nameOrFile: string): string {
-  const isOfGate = projectFiles('profiles/gate').some((file) => `gate/${file}` === nameOrFile + EXTENSION);
+  const isOfGate = gateProfileNames().includes(nameOrFile);
   if (isOfGate || profileNames().includes(nameOrFile)) return projectText(`profiles/${nameOrFile}${EXTENSION}`);
   const looksLikeFile = nameOrFile.includes('/') || ['.yaml', '.yml', '.json'].includes(extname(nameOrFile));
   if (!looksLikeFile && !existsSync(nameOrFile)) {

@@ -1,5 +1,6 @@
 /** What a script reads first in a result: its answer in words, and a code for what decided it. */
 import { type Plan, plannedSize } from '../capacity/index.ts';
+import { decidingResult } from '../judge/gate/ranking.ts';
 import { loadReasons } from '../judge/index.ts';
 import { assessmentDecision } from './wording/run/result.ts';
 import { type Probe, type Run, worstFirst } from '../results/run/index.ts';
@@ -37,10 +38,7 @@ function reasonOf(result: Result): string {
       return metric.startsWith('disk.') ? probeReason(result.runs[0]!.disk!) : metric;
     }
     case 'gate':
-      return (
-        result.results.find(({ action, verdict }) => action === 'fail' && verdict === result.verdict)?.metric ??
-        'not-measured'
-      );
+      return decidingResult(result)?.metric ?? 'not-measured';
     case 'plan':
       return planReason(result);
     case 'diagnosis':

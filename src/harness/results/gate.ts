@@ -21,10 +21,15 @@ const MetricResultSchema = object({
   /** Candidate / baseline within a pair, with its 95 % interval. */
   ratio: number.optional(),
   interval: z.tuple([number, number]).readonly().optional(),
-  smallestEffect: number.optional(),
+  /** It fails if it is shown to be worse by more than `smallestEffect`. A pass rules out `margin`, or without one `smallestEffect`. */
+  ...fields(number.optional(), 'smallestEffect', 'margin'),
+  /** After a pass: the narrower of these two limits that is ruled out. */
+  ruledOut: number.optional(),
+  /** The standard deviation of the ratio from pair to pair: 0.03 is about 3 %. */
+  noise: number.optional(),
   /** The smallest regression that this gate would have found in nine of ten cases: 0.08 is 8 %. Absent with too few pairs. */
   couldHaveSeen: number.optional(),
-  /** If their count decides: the rounds in which it was over its limit, or the pairs in which it was over twice that. */
+  /** The rounds in which it was over its limit. Of pairs, only for a regression that comes and goes: those over twice the limit. */
   worseIn: number.optional(),
   /** With `worseIn`: the largest ratio. A baseline below the metric's floor counts as the floor. */
   worstRatio: number.optional(),
@@ -106,6 +111,8 @@ export const GateSchema = documentOf('gate', {
   /** What was covered, and what must be done by hand. */
   notes: texts,
   cluster: StatedClusterSchema.optional(),
+  /** Only if both sides start the same program: the flags and settings in which they differ. */
+  changes: texts.optional(),
   explanation: ExplanationSchema.optional(),
   /** Every slice, so that other tools can judge again. */
   pairs: listOf(PairSchema).default([]),

@@ -39,7 +39,7 @@ interface FillOptions {
 export async function fillDatabase(target: Target, options: FillOptions): Promise<void> {
   const control = connectControl(target.connection);
   try {
-    const from = (await control.status({})).header?.revision ?? 0;
+    const from = (await control.status({}, { signal: options.signal })).header?.revision ?? 0;
     await writeRevisions(target, control, options);
     // The history of a running cluster is not ours to compact.
     if (target.kind !== 'endpoints') await age(control, from, options.signal);
@@ -50,7 +50,7 @@ export async function fillDatabase(target: Target, options: FillOptions): Promis
 
 /** As after a compaction by kube-apiserver, the older half of the history has left free pages all over the file, and the newer is still there. */
 async function age(control: ControlClient, from: number, signal: AbortSignal): Promise<void> {
-  const to = (await control.status({})).header?.revision ?? 0;
+  const to = (await control.status({}, { signal })).header?.revision ?? 0;
   await control.compact(
     { revision: Math.ceil((from + to) / 2), physical: true },
     { timeoutMs: AGE_TIMEOUT_MS, signal },
@@ -80,12 +80,17 @@ async function writeRevisions(target: Target, control: ControlClient, options: F
       // At random, so that old and current revisions share pages, as they do in a cluster.
       const object = random.below(count);
       let error = await put(object, sequence, connection);
-      for (let i = 1; i < ATTEMPTS && error !== undefined; i++) error = await put(object, sequence, connection);
+      for (let i = 1; i < ATTEMPTS && error !== undefined && !signal.aborted; i++)
+        error = await put(object, sequence, connection);
       failure ??= error;
       if (connection === 0) onProgress?.(next / revisions);
     }
   };
+  // Closing fails the writes that wait for an answer.
+  const close = (): void => client.close();
+  signal.addEventListener('abort', close);
   await Promise.all(Array.from({ length: WRITERS }, (_, connection) => write(connection)));
+  signal.removeEventListener('abort', close);
   client.close();
   signal.throwIfAborted();
   if (failure !== undefined) throw new OperationError(`filling the database failed: ${target.failure() ?? failure}`);

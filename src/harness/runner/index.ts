@@ -12,7 +12,7 @@
 export { assertActionsAllowed } from './actions.ts';
 export { calibrate } from './calibrate.ts';
 export { lengthS, MOST_TRIALS, parseSlo, searchKnee, withObjective } from './knee.ts';
-export { loadProfile, loadWhenSet, mistakesIn, profileNames, profileText } from '../profiles/load.ts';
+export { gateProfileNames, loadProfile, loadWhenSet, mistakesIn, profileNames, profileText } from '../profiles/load.ts';
 export { measureRun } from './run-profile.ts';
 export { fillDatabase, withCompaction, withRoomFor } from './fill.ts';
 export { timeWrites } from './link-writes.ts';

@@ -1,6 +1,8 @@
 /** What the members of a target used for a slice. */
+import { mapDefined } from '../../common/base/defined.ts';
 import { httpGet, type Target } from '../cluster/index.ts';
 import { changeBetween, readingOf, type Change, type Reading } from '../cluster/metrics/readings.ts';
+import { parseMetrics, sumOf } from '../cluster/metrics/text.ts';
 import { hostTree } from '../host/index.ts';
 import { familyCounters, processGrowth, type ProcessCounters } from '../host/processes.ts';
 import { sumIfKnown } from '../results/stats/index.ts';
@@ -15,6 +17,9 @@ export interface ServerUse {
   /** System calls that write to a socket or a file. */
   readonly writeCalls: number | undefined;
   readonly peerBytes: number | undefined;
+  /** On Go's heap. */
+  readonly allocations: number | undefined;
+  readonly allocatedBytes: number | undefined;
   /** Of the largest member, at the end. */
   readonly rssBytes: number | undefined;
   /** Of the largest member, since it started. */
@@ -31,31 +36,58 @@ interface MemberCounters {
   readonly reading: Reading;
   /** Only of a member on this machine. */
   readonly kernel: ProcessCounters;
+  readonly heap: HeapCounters;
+}
+
+/** Source: the Go collector of Prometheus' client, which every etcd has. */
+const HEAP_COUNTERS = {
+  allocations: 'go_memstats_mallocs_total',
+  allocatedBytes: 'go_memstats_alloc_bytes_total',
+} as const;
+type HeapCounters = Partial<Record<keyof typeof HEAP_COUNTERS, number>>;
+
+function heapCounters(text: string): HeapCounters {
+  const metrics = parseMetrics(text.match(/^go_memstats_.*/gm)?.join('\n') ?? '');
+  return mapDefined(HEAP_COUNTERS, (name) => sumOf(metrics, name));
+}
+
+function minus(counters: HeapCounters, other: HeapCounters): HeapCounters {
+  return mapDefined(counters, (value, name) => (other[name] === undefined ? undefined : value - other[name]));
 }
 
 export function countersOf({ kind, members, connection }: Target, moment: Moment): Promise<MemberCounters[]> {
   return Promise.all(
     members.map(async ({ name, pid, metricsUrl }) => {
       const readProcess = (): ProcessCounters => (pid === undefined ? {} : familyCounters(hostTree(), pid));
+      const scrape = (): Promise<string> =>
+        httpGet(`${metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection.tls).then(
+          ({ body }) => body,
+          (error: unknown) => {
+            // k3s and RKE2 serve no metrics on the client port. Response times can still be compared.
+            if (kind === 'endpoints') return '';
+            throw error;
+          },
+        );
       // The answer of /metrics costs the member milliseconds, which must not count as load.
       const early = moment === 'after the load' ? readProcess() : undefined;
-      const { body } = await httpGet(`${metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection.tls).catch(
-        (error: unknown) => {
-          // k3s and RKE2 serve no metrics on the client port. Response times can still be compared.
-          if (kind === 'endpoints') return { body: '' };
-          throw error;
-        },
-      );
-      return { reading: readingOf(name, 0, body), kernel: early ?? readProcess() };
+      const text = await scrape();
+      let heap = heapCounters(text);
+      if (moment === 'after the load' && heap.allocations !== undefined) {
+        // It also allocates as much as dozens of requests. A second answer shows how much.
+        const ofOneScrape = minus(heapCounters(await scrape()), heap);
+        heap = minus(heap, ofOneScrape);
+      }
+      return { reading: readingOf(name, 0, text), kernel: early ?? readProcess(), heap };
     }),
   );
 }
 
 export function useBetween(before: readonly MemberCounters[], after: readonly MemberCounters[]): ServerUse {
-  const members = after.map(({ reading, kernel }, i) => ({
+  const members = after.map(({ reading, kernel, heap }, i) => ({
     name: reading.member,
     ...changeBetween(before[i]!.reading, reading),
     kernel: processGrowth(before[i]!.kernel, kernel),
+    heap: minus(heap, before[i]!.heap),
   }));
   // A restarted member has lost a part of its count.
   const sum = (pick: (member: (typeof members)[number]) => number | undefined): number | undefined =>
@@ -68,6 +100,8 @@ export function useBetween(before: readonly MemberCounters[], after: readonly Me
     writtenBytes: sum(({ kernel }) => kernel.writtenBytes),
     writeCalls: sum(({ kernel }) => kernel.writeCalls),
     peerBytes: sum(({ values }) => values.peerSentBytes),
+    allocations: sum(({ heap }) => heap.allocations),
+    allocatedBytes: sum(({ heap }) => heap.allocatedBytes),
     rssBytes: Math.max(...members.map(({ values }) => values.rssBytes ?? NaN)) || undefined,
     peakRssBytes: 1024 * Math.max(...after.map(({ kernel }) => kernel.peakRssKiB ?? NaN)) || undefined,
     members,

@@ -136,8 +136,8 @@ export class SliceTarget {
   }
 
   /** Starts members that were started here anew, without data. */
-  clear(): Promise<void> {
-    return this.attempt(undefined, () => this.restart(this.target.data!.clear));
+  clear(launcher?: readonly string[]): Promise<void> {
+    return this.attempt(undefined, () => this.restart(() => this.target.data!.clear(launcher)));
   }
 
   /** With a new connection, because the old one would wait before it tries again. */
@@ -177,6 +177,7 @@ export class SliceTarget {
     loads: SliceLoads,
     profile: Profile,
     seed: number,
+    signal: AbortSignal,
   ): Promise<(startMs: number, observer?: Observer) => Promise<Slice>> {
     const { target, control } = this;
     const keys = this.stored.get(profile.objects) ?? this.newKeys();
@@ -188,11 +189,12 @@ export class SliceTarget {
     });
     return (startMs, observer) =>
       this.attempt(loads, async () => {
-        const compaction = compacts(profile) ? this.compact(loads, startMs + profile.warmup) : undefined;
+        const compaction = compacts(profile) ? this.compact(loads, startMs + profile.warmup, signal) : undefined;
         const [compactionMs] = await Promise.all([compaction, loads.run(startMs)]);
         // The side that is done first must not disturb the last turn of the other one.
         if (compaction === undefined)
-          await pause(loads.clock, Math.max(0, startMs + measuredMs(profile) - loads.clock.nowMs()));
+          await pause(loads.clock, Math.max(0, startMs + measuredMs(profile) - loads.clock.nowMs()), signal);
+        signal.throwIfAborted();
         const tookMs = loads.clock.nowMs() - startMs;
         const use = useBetween(before, await countersOf(target, 'after the load'));
         await observer?.();
@@ -213,13 +215,13 @@ export class SliceTarget {
   }
 
   /** Ends the load with the compaction, and resolves with its duration. */
-  private async compact(loads: SliceLoads, atMs: number): Promise<number> {
+  private async compact(loads: SliceLoads, atMs: number, signal: AbortSignal): Promise<number> {
     const { clock } = loads;
     await pause(clock, Math.max(0, atMs - clock.nowMs()));
     this.state = 'compacted';
     try {
       const startMs = clock.nowMs();
-      await compactHistory(this.control);
+      await compactHistory(this.control, { signal });
       const tookMs = clock.nowMs() - startMs;
       await pause(clock, Math.max(0, LEAST_COMPACTION_LOAD_MS - tookMs));
       return tookMs;
@@ -279,6 +281,14 @@ export class SliceTarget {
       remaining.close();
       await target.faults!.restart(leader.name);
     }
+  }
+
+  /** Kills members that were started here, so that nothing waits for one that hangs. A running cluster must still be cleaned up. */
+  interrupt(): void {
+    const { faults, members } = this.target;
+    if (faults === undefined) return;
+    for (const { name } of members) void faults.kill(name);
+    this.control.close();
   }
 
   /** Stops the target, or deletes the keys of a cluster that goes on running. Returns what is left to do if that fails. */

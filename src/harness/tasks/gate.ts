@@ -12,19 +12,14 @@ import { withoutSecrets } from '../../common/base/secrets.ts';
 import { checkTarget, freeBytesOf, releasedEtcd, RELEASES_URL, type TargetSpec } from '../cluster/index.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../gate/measure.ts';
 import { acceptRegressions, assertRulesApply, parseRules, type AcceptedRules } from '../gate/rules.ts';
-import {
-  DEFAULT_BUDGET_S,
-  DEFAULT_DATABASE_BYTES,
-  isOfGate,
-  planGate,
-  STAGE_MEMBERS,
-  type GatePlan,
-} from '../gate/scenarios.ts';
-import { parseSide, versionOf } from '../gate/side.ts';
+import { DEFAULT_DATABASE_BYTES, isOfGate, planGate, STAGE, STAGE_MEMBERS, type GatePlan } from '../gate/scenarios.ts';
+import { changesBetween, parseSide, versionOf } from '../gate/side.ts';
 import { environmentOf } from '../host/environment.ts';
+import { pinningLauncher } from '../host/pinning.ts';
 import { selfTestVerdict } from '../judge/gate/decide.ts';
 import { SIDES, type GateDocument, type Side } from '../results/gate.ts';
 import { defaultRules, METRIC_NAMES } from '../judge/gate/metrics.ts';
+import { DEFAULT_BUDGET_S } from '../judge/gate/rounds.ts';
 import type { ResultOf } from '../report/index.ts';
 import { clusterField, formatBytes } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
@@ -67,7 +62,7 @@ export const GATE_OPTIONS = {
     measuredSeconds,
     `Longest time to measure; the gate ends earlier if it is decided (default: ${DEFAULT_BUDGET_S / 60}m, and less with --profile)`,
   ),
-  rules: option('--rules', text('FILE'), 'YAML file with the metrics, their smallest effects and actions'),
+  rules: option('--rules', text('FILE'), 'YAML file with the metrics, their limits and actions'),
   accepted: option('--accepted', text('FILE'), 'YAML file with regressions that are accepted until a day'),
   releases: option(
     '--releases',
@@ -130,7 +125,7 @@ async function gateOf(
   const { clock, signal, progress } = context;
   const own = [...new Set(args.profile)].filter((name) => !isOfGate(name));
   const loads = profilesOf({ ...args, profile: own }, context);
-  const plan = planGate({ ...args, loads }, parsed);
+  const plan = planGate({ ...args, loads, launcher: await pinningLauncher() }, parsed);
   const { rulesFor, notes } = rulesOf(args, plan, context);
   assertMeasurable(rulesFor(METRIC_NAMES), parsed);
   assertSpace(parsed, plan);
@@ -176,6 +171,7 @@ async function gateOf(
     ...clusterField(statedCluster(args, loads)),
     baseline: sideOf('baseline'),
     candidate: sideOf('candidate'),
+    ...definedOf({ changes: changesBetween(args.baseline, args.candidate) }),
     startedAt,
     notes: [...notes, ...measured.notes, ...(stored?.notes ?? [])],
     ...(stored && { explanation: stored.explanation }),
@@ -204,15 +200,22 @@ function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
     const folder = side.dataRoot ?? tmpdir();
     const { dev } = statSync(folder);
     const stageBytes = ofStage === undefined ? 0 : Math.max(STAGE_MEMBERS, side.members) * memberBytes(ofStage);
-    const neededBytes =
-      (devices.get(dev) ?? 0) + Math.max(stageBytes, side.members * memberBytes(2 * contentBytes(plan)));
+    const pairsBytes = side.members * memberBytes(2 * contentBytes(plan));
+    const neededBytes = (devices.get(dev) ?? 0) + Math.max(stageBytes, pairsBytes);
     devices.set(dev, neededBytes);
     if (neededBytes <= freeBytesOf(folder)) continue;
     throw new OperationError(
       `${folder} has ${formatBytes(freeBytesOf(folder))} free, but the gate needs about ${formatBytes(neededBytes)}: ` +
-        `add data-root=FOLDER to the sides, or use a smaller ${plan.backup ? 'backup' : '--database-size'}`,
+        `add data-root=FOLDER to the sides, or ${stageBytes > pairsBytes ? SMALLER_STAGE : smallerPairs(plan)}`,
     );
   }
+}
+
+const SMALLER_STAGE = `use a shorter --time-budget, which shortens ${STAGE} or leaves it out`;
+
+function smallerPairs({ backup, databaseBytes }: GatePlan): string {
+  if (backup !== undefined) return 'use a smaller backup';
+  return databaseBytes > 0 ? 'use a smaller --database-size' : 'free some space';
 }
 
 /** Downloads etcd if the side names a version. */

@@ -21,14 +21,29 @@ import {
 } from './model.ts';
 import { CountSchema } from './quantities.ts';
 
+const CONSISTENCY = {
+  /** The member answers from its own data, which can be stale, and does not ask the leader. kube-apiserver never reads so. */
+  serializable: z.boolean().optional(),
+};
+
+interface Consistency {
+  readonly serializable?: boolean | undefined;
+}
+
+/** Serializable reads are a class of their own, because they are much quicker. */
+function withConsistency(call: Call, { serializable }: Consistency): Call {
+  if (!serializable || call.method !== 'range') return call;
+  return { ...call, class: `serializable ${call.class}`, request: { ...call.request, serializable } };
+}
+
 export const getModel = objectModel({
   name: 'get',
   summary: 'Reads one object by its key.',
-  fields: {},
+  fields: CONSISTENCY,
   picks: () => RANDOM_OBJECT,
   start: (source, { keyspace }) => {
     const space = keyspace.of(source.object);
-    return (operation) => once(getCall(space.classes.get, space.keyOf(operation.object)));
+    return (operation) => once(withConsistency(getCall(space.classes.get, space.keyOf(operation.object)), source));
   },
 });
 
@@ -41,20 +56,21 @@ export const listModel = objectModel({
     page: CountSchema.default(500),
     /** Lists at a revision that is read before, as kube-apiserver does to compare its cache with etcd. */
     exact: z.boolean().default(false),
+    ...CONSISTENCY,
   },
   picks: () => NO_OBJECT,
   start: (source, { keyspace }) => {
     const space = keyspace.of(source.object);
-    return () => listPages(space, source.page, source.exact);
+    return () => listPages(space, source.page, source.exact, source);
   },
 });
 
 export const listKeysModel = objectModel({
   name: 'list-keys',
   summary: 'Lists all keys of a resource without their values.',
-  fields: {},
+  fields: CONSISTENCY,
   picks: () => NO_OBJECT,
-  start: (source, { keyspace }) => wholeResource(keyspace.of(source.object), 'list-keys', { keysOnly: true }),
+  start: (source, { keyspace }) => wholeResource(keyspace.of(source.object), 'list-keys', { keysOnly: true }, source),
 });
 
 export const cachedListModel = objectModel({
@@ -71,9 +87,9 @@ export const cachedListModel = objectModel({
 export const countModel = objectModel({
   name: 'count',
   summary: 'Counts the objects of a resource.',
-  fields: {},
+  fields: CONSISTENCY,
   picks: () => NO_OBJECT,
-  start: (source, { keyspace }) => wholeResource(keyspace.of(source.object), 'count', { countOnly: true }),
+  start: (source, { keyspace }) => wholeResource(keyspace.of(source.object), 'count', { countOnly: true }, source),
 });
 
 export const watchModel = objectModel({
@@ -107,12 +123,14 @@ function revisionCall({ classes, resourcePrefix }: ObjectSpace): Call {
 }
 
 /** Lists page after page, all at the revision of the first page. */
-function listPages(space: ObjectSpace, page: number, exact: boolean): Script {
+function listPages(space: ObjectSpace, page: number, exact: boolean, consistency: Consistency): Script {
+  const pageCall = (from: ByteString, revision: number): Call =>
+    withConsistency(listCall(space, from, page, revision), consistency);
   return scripted(function* () {
     let revision = exact ? (yield send(revisionCall(space))).revision : 0;
-    let reply = yield send(listCall(space, space.resourcePrefix, page, revision));
+    let reply = yield send(pageCall(space.resourcePrefix, revision));
     revision ||= reply.revision;
-    while (reply.more) reply = yield send(listCall(space, `${reply.lastKey}\0`, page, revision));
+    while (reply.more) reply = yield send(pageCall(`${reply.lastKey}\0`, revision));
   });
 }
 
@@ -130,7 +148,12 @@ export function watchRequest(key: ByteString, revision: number, cached: boolean)
   };
 }
 
-function wholeResource(space: ObjectSpace, verb: 'list-keys' | 'count', only: MessageInput<'RangeRequest'>): Model {
+function wholeResource(
+  space: ObjectSpace,
+  verb: 'list-keys' | 'count',
+  only: MessageInput<'RangeRequest'>,
+  consistency: Consistency,
+): Model {
   const request = { key: space.resourcePrefix, rangeEnd: prefixEnd(space.resourcePrefix), ...only };
-  return () => once({ class: space.classes[verb], method: 'range', request });
+  return () => once(withConsistency({ class: space.classes[verb], method: 'range', request }, consistency));
 }

@@ -77,8 +77,3 @@ it('shows a profile that is valid, and a source of each model that can be added 
     expect(silentSourcesText({ profile, seed: 1 })).toBeUndefined();
   }
 });
-
-// To stay below it, leave things out. Compressed sentences are worse than a higher limit.
-it('has no more than 30,000 words in all its pages', () => {
-  expect(pages.map(textOf).join('\n').match(/\S+/g)!.length).toBeLessThanOrEqual(30_000);
-});

@@ -24,14 +24,14 @@ const PAIRS = Array.from({ length: 20 }, (_, i) => {
   const noise = 1 + (i % 5) / 100;
   return { baseline: side(1, 900, 2, 2), candidate: side(1.3 * noise, 300 * noise, 9 * noise, 9 * noise) };
 });
-const FAILED = wordedDecision(decide(PAIRS, RULES, 3));
+const FAILED = wordedDecision(decide({ pairs: PAIRS }, RULES), PAIRS.length);
 
 it('passes with the entries that it printed, until their day', () => {
   const file = acceptedFile({ ...FAILED, startedAt: STARTED_AT, candidate: { target: './etcd --x="a: b" #1' } })!;
   const on = (day: string) =>
-    wordedDecision(decide(PAIRS, acceptRegressions(RULES, parse(file), 'a.yaml', day).rules, 3));
+    wordedDecision(decide({ pairs: PAIRS }, acceptRegressions(RULES, parse(file), 'a.yaml', day).rules), PAIRS.length);
   expect([FAILED.verdict, on('2027-03-31').verdict, on('2027-04-01').verdict]).toEqual(['fail', 'pass', 'fail']);
-  expect(limitText(on('2026-12-01').results[0]!)).toBe('worse above +40% (accepted until 2027-03-31)');
+  expect(limitText(on('2026-12-01').results[0]!)).toBe('worse above +50% (accepted until 2027-03-31)');
 });
 
 it('says in which direction each metric is worse, and why a large change passes', () => {

@@ -141,6 +141,15 @@ describe('the GitHub action', () => {
     expect(String(summary.includes('--live-etcd-at-risk'))).toBe(value);
   });
 
+  it.each([
+    ['true', 3, 3],
+    ['true', 0, 0],
+    ['yes', 3, 2],
+  ])('with fail-on-inconclusive: %s turns exit code %i into %i', (value, code, expected) => {
+    const { status, stdout } = runAction(etcdmarkThatExits(code), { ...inputs, 'fail-on-inconclusive': value });
+    expect([status, stdout.startsWith('::error')]).toEqual([expected, expected !== 0]);
+  });
+
   it('runs a gate, and shows too little data as a warning', () => {
     const result = runAction(ROOT, {
       baseline: 'bundled',
@@ -156,12 +165,18 @@ describe('the GitHub action', () => {
 });
 
 describe('the GitLab component', () => {
-  it.each([0, 3, 99])('passes exit code %i on, and allows 3', (code) => {
+  it.each([
+    [0, 'true', 0],
+    [3, 'false', 3],
+    [3, 'true', 1],
+    [99, 'false', 99],
+  ])('turns exit code %i with fail-on-inconclusive: %s into %i, and allows 3', (code, isStrict, expected) => {
     const place = mkdtempSync(join(folder, 'job-'));
     const inputs: Record<string, string> = {
       baseline: 'etcd',
       candidate: './etcd',
       etcdmark: 'unused',
+      'fail-on-inconclusive': isStrict,
       profiles: PROFILES,
       ...(code === 3 && { 'live-etcd-at-risk': 'true' }),
     };
@@ -177,7 +192,7 @@ describe('the GitLab component', () => {
       cwd: place,
       env: { PATH: process.env['PATH'], ...(Object.fromEntries(env) as Record<string, string>) },
     });
-    expect(status).toBe(code);
+    expect(status).toBe(expected);
     expect(readFileSync(join(place, 'gate.md'), 'utf8')).toContain(`${PROFILE_FLAGS} --junit`);
     expect(readFileSync(join(place, 'gate.md'), 'utf8').includes('--live-etcd-at-risk')).toBe(code === 3);
     expect(job.allow_failure.exit_codes).toBe(3);

@@ -32,7 +32,16 @@ describeWithPeers(['etcd'], 'a filled database', () => {
     const { results, notes } = await gate(`${peerPath('etcd')} data-root=${folder}`);
     const wanted = ['listP50Ms', 'keysOnlyP50Ms', 'countP50Ms', 'watchP50Ms', 'leaseRenewalP50Ms', 'compactionP99Ms'];
     expect(results.map(({ metric }) => metric)).toEqual(
-      expect.arrayContaining([...wanted, 'writeP50Ms', 'crowdedReadP50Ms', 'peakMemoryBytes', 'laggingWriteMeanMs']),
+      expect.arrayContaining([
+        ...wanted,
+        'serializableReadP50Ms',
+        'allocationsPerWrite',
+        'allocatedBytesPerRead',
+        'writeP50Ms',
+        'crowdedReadP50Ms',
+        'peakMemoryBytes',
+        'laggingWriteMeanMs',
+      ]),
     );
     expect(notes).toEqual([
       expect.stringMatching(/^Covered: .*compaction.*memory/),

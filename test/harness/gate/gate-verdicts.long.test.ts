@@ -18,7 +18,7 @@ vi.mock('../../../src/harness/cluster/index.ts', async (load) => ({
 }));
 vi.mock('../../../src/harness/runner/slice-loads.ts', () => ({
   SliceLoads: class {
-    stop(): void {}
+    interrupt(): void {}
     quit(): void {}
   },
 }));
@@ -32,6 +32,7 @@ const HEALTHY = {
   syncs: 500,
   leaderChanges: 0,
   syncsPerWrite: 1,
+  allocationsPerWrite: 140 as number | undefined,
   hasCpu: true,
   hasDisk: true,
   violations: [] as string[],
@@ -83,6 +84,8 @@ function sliceOf(state: typeof HEALTHY, healthyMembers: number, noise: number): 
     writtenBytes: 4_096 * writes,
     writeCalls: writes,
     peerBytes: 0,
+    allocations: state.allocationsPerWrite && state.allocationsPerWrite * writes,
+    allocatedBytes: undefined,
     peakRssBytes: undefined,
     rssBytes: 1e8,
   };
@@ -110,7 +113,13 @@ function simulate(baseline: Fault[], candidate: Fault[], { seed = 1, healthyMemb
       const state = faults.reduce((all, fault) => ({ ...all, ...fault(pair) }), HEALTHY);
       return sliceOf(state, healthyMembers, 1 + 0.01 * random.float());
     };
-    return Promise.resolve({ target: { members: [] }, prepare, clear() {}, close() {} } as unknown as SliceTarget);
+    return Promise.resolve({
+      target: { members: [] },
+      prepare,
+      clear() {},
+      interrupt() {},
+      close() {},
+    } as unknown as SliceTarget);
   });
 }
 
@@ -149,6 +158,13 @@ it.each<[string, () => [Fault[], Fault[]], string, RegExp]>([
   ],
   ['a slow member', () => [[], [FAULTS['a slow member']!]], 'fail', /slowest member \(m1\)/],
   ['a candidate without syncs', () => [[], [FAULTS['no syncs']!]], 'fail', /is unsafe: it acknowledged 10,000 writes/],
+  ['more allocations', () => [[], [() => ({ allocationsPerWrite: 154 })]], 'fail', /Allocations per write \+10%/],
+  [
+    'a side that counts no allocations',
+    () => [[], [() => ({ allocationsPerWrite: undefined })]],
+    'pass',
+    /Not covered: .*allocations/,
+  ],
   ['two sides without syncs', () => [[FAULTS['no syncs']!], [FAULTS['no syncs']!]], 'pass', /not worse/],
   ['an outage of the candidate', () => [[], [outage()]], 'inconclusive', /failed 5000 of 15000/],
   ['a candidate that is twice as fast', () => [[FAULTS['half the throughput']!], [limited]], 'pass', /not worse/],
@@ -177,7 +193,7 @@ it.each<[string, () => [Fault[], Fault[]], string, RegExp]>([
 it('does not pass after Ctrl-C', async () => {
   const interrupt = new AbortController();
   const interrupting: Fault = (pair) => {
-    if (pair === 12) interrupt.abort();
+    if (pair === 5) interrupt.abort();
     return {};
   };
   simulate([], [interrupting]);

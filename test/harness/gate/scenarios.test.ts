@@ -7,7 +7,6 @@ import { coverageNotes } from '../../../src/harness/gate/coverage.ts';
 import { planGate, type GatePlan } from '../../../src/harness/gate/scenarios.ts';
 import { parseSide } from '../../../src/harness/gate/side.ts';
 import { condensed, inTurns } from '../../../src/harness/gate/turns.ts';
-import { dueLook } from '../../../src/harness/judge/gate/decide.ts';
 import { loadProfile, withRoomFor } from '../../../src/harness/runner/index.ts';
 import { planOperations, type Operation, type Profile } from '../../../src/harness/workload/index.ts';
 import { runCli } from '../../support/cli.ts';
@@ -79,13 +78,13 @@ describe('the scenarios of a gate', () => {
     expect(missing).toMatch(/lists \(.*--allow-fill.*compaction.*watch delivery.*memory/);
   });
 
-  it('are judged once at each look, when there are enough pairs or the time is up', () => {
-    expect([dueLook(0, 6, 0.3), dueLook(0, 9, 0.4), dueLook(1, 10, 0.45), dueLook(0, 2, 1)]).toEqual([
-      undefined,
-      0,
-      undefined,
-      3,
-    ]);
+  it('share one CPU for the cost of a write, if the sides are started here and the machine can pin', () => {
+    const launcher = ['taskset', '-c', '1'];
+    const launchers = (wishes: object, sides = STARTED) =>
+      planGate({ ...WISHES, ...naming('gate/many-writers'), ...wishes }, sides).scenarios.map((one) => one.launcher);
+    expect(launchers({ launcher })).toEqual([undefined, launcher]);
+    expect(launchers({})).toEqual([undefined]);
+    expect(launchers({ launcher }, RUNNING)).toEqual([undefined]);
   });
 });
 

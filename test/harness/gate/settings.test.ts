@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { defaultRules, METRIC_NAMES, METRICS } from '../../../src/harness/judge/gate/metrics.ts';
 import { acceptRegressions, parseRules } from '../../../src/harness/gate/rules.ts';
-import { parseSide, versionOf } from '../../../src/harness/gate/side.ts';
+import { changesBetween, parseSide, versionOf } from '../../../src/harness/gate/side.ts';
 
 const side = (text: string) => parseSide(text, '--candidate', {});
 
@@ -64,18 +64,42 @@ describe('a side of a gate', () => {
   });
 });
 
+it.each([
+  ['etcd tls', 'etcd tls --auth-token=secret', ['--auth-token']],
+  ['etcd data-root=/a', 'etcd data-root=/b tls', ['data-root', 'tls']],
+  ['etcd', './etcd --snapshot-count=1', undefined],
+  ['localhost:2379 user=a:b', 'localhost:2379', undefined],
+])('the sides %j and %j differ only in %j', (baseline, candidate, changes) => {
+  expect(changesBetween(baseline, candidate)).toEqual(changes);
+});
+
 describe('the rules of a gate', () => {
+  it.each([
+    [{}, 0.02, 0.1],
+    [{ smallestEffect: '3%' }, 0.03, 0.03],
+    [{ smallestEffect: '3%', margin: '20%' }, 0.03, 0.2],
+    [{ margin: '20%' }, 0.02, 0.2],
+    [{ margin: '1%' }, 0.01, 0.01],
+  ])('turn %j into the limits %d and %d', (cpuMsPerWrite, smallestEffect, margin) => {
+    const rules = parseRules({ schemaVersion: 1, metrics: { cpuMsPerWrite } }, 'gate.yaml', ['cpuMsPerWrite']);
+    expect(rules).toMatchObject([{ smallestEffect, margin }]);
+  });
+
   it('change single metrics and keep the others', () => {
     const metrics = { cpuMsPerWrite: { smallestEffect: '5%', action: 'warn' }, writeP99Ms: { action: 'off' } };
     const rules = parseRules({ schemaVersion: 1, metrics }, 'gate.yaml');
     expect(rules).toHaveLength(defaultRules().length - 1);
-    expect(rules).toContainEqual({ metric: 'cpuMsPerWrite', smallestEffect: 0.05, action: 'warn' });
+    expect(rules).toContainEqual({ metric: 'cpuMsPerWrite', smallestEffect: 0.05, margin: 0.05, action: 'warn' });
   });
 
   it.each([
     [{ schemaVersion: 1, metrics: { cpu: {} } }, 'unknown key "cpu": use one of syncsPerWrite'],
     [{ schemaVersion: 1, metrics: { writeP50Ms: { smallestEffect: 5 } } }, 'write a share in percent'],
     [{ schemaVersion: 1, metrics: { writeP50Ms: { limit: '5%' } } }, 'unknown key "limit"'],
+    [
+      { schemaVersion: 1, metrics: { writeP50Ms: { smallestEffect: '5%', margin: '4%' } } },
+      'margin: it is below smallestEffect',
+    ],
     ['text', 'gate.yaml: '],
   ])('refuse %j', (data, message) => {
     expect(() => parseRules(data, 'gate.yaml')).toThrow(message);
@@ -83,18 +107,21 @@ describe('the rules of a gate', () => {
 });
 
 describe('docs/gate.md', () => {
-  it('lists every metric with its smallest effect and action', () => {
+  it('lists every metric with its limits and action', () => {
     const text = readFileSync(new URL('../../../docs/gate.md', import.meta.url), 'utf8');
-    const rows = [...text.matchAll(/^\| `(\w+)` .*\| (\d+) %(?:, only (warn)s|, (off) by default)? +\|$/gm)];
-    const listed = rows.map(([, metric, percent, warn, off]) => ({
+    const rows = [
+      ...text.matchAll(/^\| `(\w+)` .*\| (\d+) % +\| (\d+) %(?:, only (warn)s|, (off) by default)? +\|$/gm),
+    ];
+    const listed = rows.map(([, metric, percent, margin, warn, off]) => ({
       metric,
       smallestEffect: Number(percent) / 100,
+      margin: Number(margin) / 100,
       action: warn ?? off ?? 'fail',
     }));
     expect(listed).toEqual(
       METRIC_NAMES.map((metric) => {
-        const { smallestEffect, action } = METRICS[metric];
-        return { metric, smallestEffect, action };
+        const { smallestEffect, margin, action } = METRICS[metric];
+        return { metric, smallestEffect, margin, action };
       }),
     );
   });

@@ -45,6 +45,15 @@ describeWithPeers(['etcd'], 'a round', () => {
     expect(notes.join(' ')).toMatch(/Not covered: .*Memory that stays/);
   });
 
+  // The round would take over five minutes, which is longer than a test may.
+  it('ends with Ctrl-C, and leaves nothing behind', async () => {
+    const folder = newFolder();
+    const sides = ['baseline', 'candidate'].map((side) => `--${side}=${peerPath('etcd')} data-root=${folder}`);
+    const argv = ['gate', ...sides, '--profile=gate/cluster', '--time-budget=2h'];
+    const { exitCode } = await runCli(argv, { signal: AbortSignal.timeout(8_000) });
+    expect([exitCode, readdirSync(folder)]).toEqual([130, []]);
+  });
+
   it('calls a candidate unsafe that does not sync', async () => {
     const { verdict, results } = await gate(peerPath('etcd'), `${peerPath('etcd')} --unsafe-no-fsync`);
     expect([verdict, results[0]!.text]).toEqual(['fail', expect.stringContaining('The candidate is unsafe')]);

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
-import { decide, gateVerdict, LOOKS } from '../../../src/harness/judge/gate/decide.ts';
-import { decideRounds } from '../../../src/harness/judge/gate/rounds.ts';
+import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
 import { render, renderGateJUnit } from '../../../src/harness/report/index.ts';
@@ -20,7 +19,7 @@ function pairsOf(count: number, factor: number): Pair[] {
 }
 
 function documentOf(pairs: readonly Pair[], changes: Partial<GateDocument> = {}): GateDocument {
-  const decision = wordedDecision(decide(pairs, defaultRules(), LOOKS.length - 1));
+  const decision = wordedDecision(decide({ pairs }, defaultRules()), pairs.length);
   return {
     schemaVersion: 1,
     kind: 'gate',
@@ -30,7 +29,6 @@ function documentOf(pairs: readonly Pair[], changes: Partial<GateDocument> = {})
     startedAt: '2026-12-17T10:00:00.000Z',
     durationS: 240,
     partial: false,
-    notes: [],
     command: 'etcdmark gate',
     environment: buildRun({ durationS: 1 }).environment,
     pairs,
@@ -45,7 +43,7 @@ describe('the result of a gate', () => {
     const markdown = await markdownOf(documentOf(pairsOf(40, 1.2)));
     expect(markdown).toMatch(/^## ✗ Fail: The candidate is worse than the baseline in “CPU time per write”\.\n/);
     expect(markdown).toMatch(
-      /\| ✗ CPU time per write \|.*\+19.4%[^]*--bisect \(for cpuMsPerWrite\)[^]*metric: cpuMsPerWrite, upTo/,
+      /\| ✗ CPU time per write \|.*\+20%[^]*--bisect \(for cpuMsPerWrite\)[^]*metric: cpuMsPerWrite, upTo/,
     );
     expect(markdown).toMatch(/\| ✓ Syncs of the log per write \| 0% \|.*\| 1 \| 1 \| worse above \+2% \|/);
     expect(markdown).toMatch(/\| ! Response time of a write, p99 \|/);
@@ -87,7 +85,7 @@ describe('the result of a gate', () => {
     const text = await render(documentOf(pairsOf(2, 1)), 'text', PLAIN);
     expect(text).toMatch(/^\? INCONCLUSIVE {2}Too few pairs/);
     expect(text).toContain('Measure longer: --time-budget 20m');
-    expect(text).toContain('too noisy');
+    expect(text).toContain('too few pairs');
   });
 
   it.each([
@@ -98,10 +96,25 @@ describe('the result of a gate', () => {
       ...pair,
       candidate: {
         ...pair.candidate,
-        cpuMsPerWrite: pair.baseline['cpuMsPerWrite']! * factor * (i % 2 ? 1.2 : 1 / 1.2),
+        cpuMsPerWrite: pair.baseline['cpuMsPerWrite']! * factor * (i % 2 ? 1.4 : 1 / 1.4),
       },
     }));
-    expect(await markdownOf(documentOf(pairs))).toContain(`Inconclusive: ${headline}`);
+    const markdown = await markdownOf(documentOf(pairs));
+    expect(markdown).toContain(`Inconclusive: ${headline}`);
+    expect(markdown).toContain('varied by 34.5% over 20 pairs. A pass must rule out +10%.');
+  });
+
+  it('says what a pass has ruled out', async () => {
+    expect(await markdownOf(documentOf(pairsOf(12, 1)))).toContain('Ruled out: a change over the limit of any metric.');
+    expect(await markdownOf(documentOf([...pairsOf(3, 0.95), ...pairsOf(3, 1.05)]))).toContain(
+      'Ruled out: +10% in “CPU time per write”, the limit of 1 other.',
+    );
+  });
+
+  it('names the flag, and no git bisect, if the sides are the same program', async () => {
+    const markdown = await markdownOf(documentOf(pairsOf(12, 1.2), { changes: ['--backend-batch-limit'] }));
+    expect(markdown).toContain('The sides differ only in --backend-batch-limit: undo that change');
+    expect(markdown).not.toContain('bisect');
   });
 
   it('gives no warning sign to a small change that only warns', async () => {
@@ -154,8 +167,7 @@ describe('the result of a gate whose candidate stalls now and then', () => {
     candidate: { stalledMsPerMin, clusterP99Ms: 300 },
     series: { baseline: series, candidate: series },
   }));
-  const results = decideRounds(rounds, defaultRules());
-  const gate = documentOf([], { ...wordedDecision({ ...decide([], [], 0), verdict: 'fail', results }), rounds });
+  const gate = documentOf([], { ...wordedDecision(decide({ rounds }, defaultRules()), 0), rounds });
 
   it('names the stall, with its rounds and its limit, also as a line of a history', async () => {
     const line = JSON.parse(historyLine(gate)) as GateDocument;
@@ -169,6 +181,6 @@ describe('the result of a gate whose candidate stalls now and then', () => {
 
   it('passes with the entries that it printed', () => {
     const { rules } = acceptRegressions(defaultRules(), parse(acceptedFile(gate)!), 'a.yaml', '2026-12-17');
-    expect(gateVerdict(decideRounds(rounds, rules))).toBe('pass');
+    expect(decide({ rounds }, rules).verdict).toBe('pass');
   });
 });

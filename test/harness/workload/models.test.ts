@@ -322,3 +322,9 @@ describe('models of what kube-apiserver does by itself', () => {
     expect(setUp({ model: 'health' }).run().calls.map(shape)).toEqual([{ method: 'range', key: '/p/registry/health' }]);
   });
 });
+
+it.each(['get', 'list', 'list-keys', 'count'])('%s is serializable if asked to, as a class of its own', (model) => {
+  const sent: Call[] = [];
+  setUp({ model, object: 'pod', serializable: true }).run({}, (call) => sent.push(call));
+  expect(sent).toMatchObject([{ class: `serializable ${model} pods`, request: { serializable: true } }]);
+});

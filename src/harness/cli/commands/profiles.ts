@@ -2,7 +2,14 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import type { ResultOf } from '../../report/index.ts';
-import { loadProfile, loadWhenSet, mistakesIn, profileNames, profileText } from '../../runner/index.ts';
+import {
+  gateProfileNames,
+  loadProfile,
+  loadWhenSet,
+  mistakesIn,
+  profileNames,
+  profileText,
+} from '../../runner/index.ts';
 import { oneOf, oneOfText, option, text } from '../../tasks/options.ts';
 import { dryRun, measuredMs, type Profile, profileJsonSchema, silentSourcesText } from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
@@ -62,9 +69,9 @@ function checkedClasses(profile: Profile, name: string): string[] {
 }
 
 function shippedProfiles(): ResultOf<'profiles'> {
-  const profiles = profileNames().map((known) => {
-    const profile = loadProfile(known);
-    return { name: profile.name, durationS: measuredMs(profile) / 1_000, description: profile.description };
+  const profiles = [...profileNames(), ...gateProfileNames()].map((name) => {
+    const profile = loadProfile(name);
+    return { name, durationS: measuredMs(profile) / 1_000, description: profile.description };
   });
   return { schemaVersion: 1, kind: 'profiles', profiles };
 }

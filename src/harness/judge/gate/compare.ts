@@ -8,10 +8,11 @@ import { newFaults, wrongAnswer, type RunFault } from './run-faults.ts';
 import { CPU, detailsOf, MEMORY, P50, P99, RATE, standsOut, type RunFigure } from './run-figures.ts';
 import {
   ERROR_RATES,
-  judgeMetrics,
-  leastFalseAlarms,
+  judgeMetric,
+  minPValue,
+  outliers,
   type ErrorRates,
-  type Judged,
+  type Excesses,
   type PairedMetric,
 } from './worse.ts';
 
@@ -21,7 +22,7 @@ export type PairReason = { readonly verdict: Verdict } & (
   | Ruling<'one-pair'>
   | Ruling<'saturated-runs' | 'partial-runs', { count: number; runs: number }>
   | Ruling<'few-pairs', { metric: PairedMetric; measured: number; needed: number }>
-  | Ruling<'ratio', { metric: PairedMetric } & Judged & ReturnType<typeof ratioOf>>
+  | Ruling<'ratio', { metric: PairedMetric } & Partial<Excesses> & ReturnType<typeof ratioOf>>
   | Ruling<'error-rates', { pairs: number } & ErrorRates>
 );
 
@@ -54,7 +55,7 @@ export function compareStored(runs: readonly Run[], isMachineChanged = false): C
   const loads = runs.map((run) => loadDifferences(runs[0]!, run)).find((found) => found.length > 0) ?? [];
   const unlike = [...loads, ...(isMachineChanged ? withinSides : machines)];
   // The rates of a gate, or the nearest with which so few pairs can fail.
-  const reachable = leastFalseAlarms(Math.max(pairs, LEAST_PAIRS), DECIDING.length);
+  const reachable = DECIDING.length * minPValue(Math.max(pairs, LEAST_PAIRS));
   const errorRates = { ...ERROR_RATES, falseAlarms: Math.max(ERROR_RATES.falseAlarms, reachable) };
   const reasons: PairReason[] = [
     ...wrongAnswer(candidates),
@@ -77,6 +78,7 @@ function judgePairs(baselines: readonly Run[], candidates: readonly Run[], error
   const paired = ({ step, path, ...figure }: RunFigure): PairedMetric => ({
     ...figure,
     smallestEffect: step,
+    margin: step,
     pairs: baselines.map((run, i) => ({ baseline: figureAt(run, path), candidate: figureAt(candidates[i]!, path) })),
   });
   return [
@@ -89,11 +91,14 @@ function judgePairs(baselines: readonly Run[], candidates: readonly Run[], error
 }
 
 function judgeFigures(metrics: readonly PairedMetric[], errorRates: ErrorRates): PairReason[] {
-  return judgeMetrics(metrics, errorRates).map((judged, i) => {
-    const metric = metrics[i]!;
+  // Bonferroni's correction. A pass needs none, because every metric must pass.
+  const alpha = { fail: errorRates.falseAlarms / metrics.length, pass: errorRates.missed };
+  return metrics.map((metric) => {
     const measured = logRatios(metric.pairs).length;
-    if (measured >= LEAST_PAIRS) return { id: 'ratio', ...judged, metric, ...ratioOf(metric.pairs) };
-    return { id: 'few-pairs', verdict: 'inconclusive', metric, measured, needed: LEAST_PAIRS };
+    if (measured < LEAST_PAIRS)
+      return { id: 'few-pairs', verdict: 'inconclusive', metric, measured, needed: LEAST_PAIRS };
+    const verdict = judgeMetric(metric, alpha);
+    return { id: 'ratio', verdict, metric, ...ratioOf(metric.pairs), ...(verdict !== 'pass' && outliers(metric)) };
   });
 }
 

@@ -1,106 +1,117 @@
-/** Decides a gate from its pairs. */
+/** Decides a gate from what it has measured so far. */
 import { normalQuantile } from '../../../common/base/normal-quantile.ts';
-import type { MetricResult, Pair, Side } from '../../results/gate.ts';
+import type { Pair, Side } from '../../results/gate.ts';
 import { worstVerdict, type Verdict } from '../../results/run/index.ts';
-import { ascending, interpolatedQuantile, logRatios, median, ratioOf, sum } from '../../results/stats/index.ts';
+import { INTERVAL_TAIL, logRatios, median, ratioOf } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import { isOfStage, METRIC_NAMES, metricOf, type Rule } from './metrics.ts';
-import { ERROR_RATES, judgeMetrics, leastFalseAlarms, type Judged, type PairedMetric } from './worse.ts';
+import { diskSteadiness, type DiskRuling } from './disk-noise.ts';
+import { judgeFaults, type FaultRuling, type SideFault } from './faults.ts';
+import { metricOf, type Rule } from './metrics.ts';
+import type { MetricFigures } from './ranking.ts';
+import { LEAST_ROUNDS } from './rounds.ts';
+import { excesses, judgeMetric, minPValue, outliers, pWithin, type Alpha, type PairedMetric } from './worse.ts';
 
-/** The regression that a gate `could have seen` is found in nine of ten gates. */
-const POWER = 0.9;
-
-/** The share of the false alarms that is left to the stage in which both sides stay up. */
-export const ROUNDS_ERROR_SHARE = 0.02;
+/** The first pairs only choose the suspects. A metric that chance made a suspect must not fail for the same chance. */
+export const SCREENING_PAIRS = 2;
 
 /**
- * When the pairs are judged, as shares of the time budget. Each look may use its share of the error rates; all shares together
- * are 1, so that the rates hold for the whole gate, however the looks depend on each other (Bonferroni's inequality).
- * A look waits for `leastPairs`: with fewer, the first could pass hardly any metric, and the second could fail none.
+ * A fail takes at least eight pairs after the screening, and a pass six in all. The levels do not depend on the number of metrics.
+ * `npm run bench -- gate-replay` shows the error rates of whole gates, with all their metrics and a look after each pair.
  */
-export const LOOKS = [
-  { atShare: 0.25, errorShare: 0.1 - ROUNDS_ERROR_SHARE, leastPairs: 9 },
-  { atShare: 0.5, errorShare: 0.2, leastPairs: 15 },
-  { atShare: 0.75, errorShare: 0.3, leastPairs: 18 },
-  { atShare: 1, errorShare: 0.4, leastPairs: 0 },
-] as const;
+export const PAIRS_ALPHA: Alpha = { fail: 0.005, pass: INTERVAL_TAIL };
+/** The strictest levels that three rounds can reach. False alarms are rare only because the limits of these metrics are wide. */
+const ROUNDS_ALPHA: Alpha = { fail: minPValue(LEAST_ROUNDS), pass: minPValue(LEAST_ROUNDS) };
 
-/** The latest look from `next` on that is due, if one more pair would end at this share of the time budget. */
-export function dueLook(next: number, pairCount: number, share: number): number | undefined {
-  const look = LOOKS.findLastIndex(({ atShare, leastPairs }) => share >= atShare && pairCount >= leastPairs);
-  return look >= next ? look : undefined;
+/** By how many standard errors a change must clear a limit, so that nine of ten gates show it. */
+export function neededErrors(alpha: number): number {
+  return normalQuantile(0.9) - normalQuantile(alpha);
 }
-
-type MetricFigures = Omit<MetricResult, 'text'>;
 
 /** `doubt` counts only if the verdict is inconclusive. */
 export type MetricRuling =
   | Ruling<'no-ratio' | 'generator' | 'rounds', MetricFigures>
-  | Ruling<'ratio', MetricFigures & { doubt: 'noisy-disk' | 'near-limit' | 'few-pairs' }>;
+  | Ruling<'ratio', MetricFigures & { doubt: 'noise' | 'few-pairs' }>;
 
-/** `moved` is 0.3 if the slow probes took 30 % longer than the fast ones. */
-export type DiskRuling =
-  | Ruling<'unprobed', { moved?: undefined }>
-  | Ruling<'few-probes' | 'steady' | 'noisy', { probes: number; fastMs: number; slowMs: number; moved?: number }>;
+/** A stage that was not planned is absent. One that was planned and did not run is empty. */
+export interface Evidence {
+  readonly pairs?: readonly Pair[] | undefined;
+  readonly rounds?: readonly Pair[] | undefined;
+  readonly faults?: readonly SideFault[];
+  readonly isCutShort?: boolean;
+}
 
 export interface Decision {
   readonly verdict: Verdict;
   readonly results: readonly MetricRuling[];
+  readonly faults: readonly FaultRuling[];
   readonly disk: DiskRuling & { readonly verdict: Verdict };
 }
 
-/**
- * A slow machine has too few pairs for some looks, and its last look gets their shares. An earlier look does not: with a larger share
- * than a later one, it could pass a metric that the later one takes back after its profile has been stopped.
- */
-export function errorShareOf(look: number, taken: readonly number[] = [...LOOKS.keys()]): number {
-  const isLast = look === LOOKS.length - 1;
-  const shares = LOOKS.filter((_, i) => i === look || (isLast && !taken.includes(i)));
-  return sum(shares, ({ errorShare }) => errorShare);
+/** Metrics that neither side measured are left out. */
+export function decide(evidence: Evidence, rules: readonly Rule[]): Decision {
+  const { pairs = [], rounds = [] } = evidence;
+  const results = [
+    ...measuredRules(pairs, rules).map((rule) => judgePairs(rule, pairs)),
+    ...measuredRules(rounds, rules).map((rule) => judgeRounds(rule, rounds)),
+  ];
+  const faults = judgeFaults(evidence.faults ?? [], evidence.isCutShort);
+  const stage = (['pairs', 'rounds'] as const).find((name) => evidence[name]?.length === 0);
+  const hasEndedEarly = evidence.isCutShort === true || gateVerdict(results, faults) === 'fail';
+  if (stage !== undefined && !hasEndedEarly) faults.push({ id: 'not-run', verdict: 'inconclusive', stage });
+  const verdict = gateVerdict(results, faults);
+  const disk = diskSteadiness(pairs, rules);
+  const isBlurredByDisk = (one: MetricRuling): boolean =>
+    isUndecided(one) && metricOf(one.metric).followsDisk && (disk.moved ?? 0) > one.margin!;
+  const blamesDisk = verdict === 'inconclusive' && results.some(isBlurredByDisk);
+  return { verdict, results, faults, disk: { ...disk, verdict: blamesDisk ? 'inconclusive' : 'pass' } };
 }
 
-/** `look`: an index in LOOKS. `taken`: the earlier looks, by default all. Metrics that neither side measured are left out. */
-export function decide(
-  pairs: readonly Pair[],
-  rules: readonly Rule[],
-  look: number,
-  taken?: readonly number[],
-): Decision {
-  const errorShare = errorShareOf(look, taken);
-  const errorRates = { falseAlarms: ERROR_RATES.falseAlarms * errorShare, missed: ERROR_RATES.missed * errorShare };
-  const measured = measuredRules(pairs, rules);
-  // A metric that only warns takes nothing from the error rate of those that decide.
-  const judged = new Map<Rule, Judged>();
-  for (const action of ['fail', 'warn'] as const) {
-    const group = measured.filter((rule) => rule.action === action);
-    judgeMetrics(group, errorRates).forEach((one, i) => judged.set(group[i]!, one));
+/** It keeps the gate from passing, and more measurements can change that. */
+export function isUndecided({ action, verdict, obstacle }: MetricFigures): boolean {
+  return action === 'fail' && verdict === 'inconclusive' && obstacle === undefined;
+}
+
+export function judgePairs(rule: Rule & PairedMetric, pairs: readonly Pair[]): MetricRuling {
+  const count = logRatios(rule.pairs).length;
+  const figures = { ...judgedFigures(rule, pairs, PAIRS_ALPHA, SCREENING_PAIRS), pairs: count };
+  const { verdict, baseline, candidate } = figures;
+  const hasVanished = Boolean(baseline) && candidate === 0;
+  if (count === 0) return { id: 'no-ratio', ...figures, ...(!hasVanished && { obstacle: 'one-sided' }) };
+  const { ratio, interval, noise } = ratioOf(rule.pairs);
+  const result = { ...figures, ratio, interval };
+  if (rule.metric === 'maxRatePerS' && isRateOfGenerator(pairs, verdict)) {
+    return { id: 'generator', ...result, verdict: 'inconclusive', ruledOut: undefined, obstacle: 'generator' };
   }
-  const disk = diskSteadiness(pairs, rules);
-  const blamesDisk = (rule: Rule): boolean =>
-    judged.get(rule)!.verdict === 'inconclusive' &&
-    metricOf(rule.metric).followsDisk &&
-    (disk.moved ?? 0) > rule.smallestEffect;
-  // Holm's correction divides the rate by the number of metrics for the first one.
-  const z = normalQuantile(POWER) - normalQuantile(errorRates.falseAlarms / Math.max(1, measured.length));
-  const results = measured.map((rule): MetricRuling => {
-    const { metric, smallestEffect } = rule;
-    const result = { ...metricFigures(pairs, rule), ...judged.get(rule)!, pairs: logRatios(rule.pairs).length };
-    const { verdict, pairs: count, baseline, candidate } = result;
-    const hasVanished = Boolean(baseline) && candidate === 0;
-    if (count === 0) return { id: 'no-ratio', ...result, ...(!hasVanished && { obstacle: 'one-sided' }) };
-    const { ratio, interval, error } = ratioOf(rule.pairs);
-    if (metric === 'maxRatePerS' && isRateOfGenerator(pairs, verdict)) {
-      return { id: 'generator', ...result, ratio, interval, verdict: 'inconclusive', obstacle: 'generator' };
-    }
-    // A profile that passes early is not run again. With a regression it would have been, so its few pairs are no limit.
-    const canDecide = verdict === 'pass' || leastFalseAlarms(count, measured.length) <= errorRates.falseAlarms;
-    const doubt = blamesDisk(rule) ? 'noisy-disk' : canDecide ? 'near-limit' : 'few-pairs';
-    const couldHaveSeen = canDecide ? Math.expm1(Math.log1p(smallestEffect) + z * error) : undefined;
-    return { id: 'ratio', ...result, ratio, interval, couldHaveSeen, doubt };
-  });
-  const diskVerdict = measured.some(blamesDisk) ? 'inconclusive' : 'pass';
-  return { verdict: gateVerdict(results), results, disk: { ...disk, verdict: diskVerdict } };
+  if (minPValue(count) > PAIRS_ALPHA.pass) return { id: 'ratio', ...result, doubt: 'few-pairs' };
+  const standardError = noise / Math.sqrt(count - SCREENING_PAIRS);
+  const couldHaveSeen = Math.expm1(Math.log1p(rule.smallestEffect) + neededErrors(PAIRS_ALPHA.fail) * standardError);
+  return { id: 'ratio', ...result, noise, couldHaveSeen, ...(verdict !== 'pass' && outliers(rule)), doubt: 'noise' };
+}
+
+function judgeRounds(rule: Rule & PairedMetric, rounds: readonly Pair[]): MetricRuling {
+  const count = rule.pairs.filter(
+    ({ baseline, candidate }) => baseline !== undefined && candidate !== undefined,
+  ).length;
+  const figures = { ...judgedFigures(rule, rounds, ROUNDS_ALPHA), pairs: count };
+  if (count === 0) return { id: 'no-ratio', ...figures, obstacle: 'one-sided' };
+  const { ratio, noise } = logRatios(rule.pairs).length === count ? ratioOf(rule.pairs) : {};
+  return { id: 'rounds', ...figures, ratio, ...(count >= LEAST_ROUNDS && { noise }), ...excesses(rule) };
+}
+
+function judgedFigures(
+  rule: Rule & PairedMetric,
+  pairs: readonly Pair[],
+  alpha: Alpha,
+  screeningPairs = 0,
+): Omit<MetricFigures, 'pairs'> {
+  const { metric, action, smallestEffect, margin, acceptedUntil } = rule;
+  const verdict = judgeMetric(rule, alpha, screeningPairs);
+  const baseline = medianOf(pairs, 'baseline', metric);
+  const candidate = medianOf(pairs, 'candidate', metric);
+  const figures = { metric, verdict, action, baseline, candidate, smallestEffect, margin, acceptedUntil };
+  if (verdict !== 'pass') return figures;
+  return { ...figures, ruledOut: pWithin(rule, smallestEffect) <= alpha.pass ? smallestEffect : margin };
 }
 
 /** A figure of 0 on both sides means that they do not have it, such as the bytes between the members of one. With a floor it is a result. */
@@ -117,12 +128,6 @@ export function measuredRules(pairs: readonly Pair[], rules: readonly Rule[]): (
   });
 }
 
-export function metricFigures(pairs: readonly Pair[], rule: Rule): Omit<MetricFigures, 'verdict' | 'pairs'> {
-  const { metric, action, smallestEffect, acceptedUntil } = rule;
-  const [baseline, candidate] = [medianOf(pairs, 'baseline', metric), medianOf(pairs, 'candidate', metric)];
-  return { metric, action, baseline, candidate, smallestEffect, acceptedUntil };
-}
-
 function medianOf(pairs: readonly Pair[], side: Side, figure: string): number | undefined {
   const values = pairs.flatMap((pair) => pair[side][figure] ?? []);
   return values.length === 0 ? undefined : median(values);
@@ -135,63 +140,16 @@ function isRateOfGenerator(pairs: readonly Pair[], verdict: Verdict): boolean {
   return isLimited('candidate') && (isLimited('baseline') || verdict === 'fail');
 }
 
-/** The metrics for which it is worth measuring more pairs. */
-export function openMetrics({ verdict, results }: Decision): MetricRuling[] {
-  if (verdict === 'fail') return [];
-  return results.filter((one) => one.action === 'fail' && one.verdict !== 'pass' && one.obstacle === undefined);
-}
-
-/** Its change as a part of its limit: above 1, it is worse by more than that. */
-export function excessOf({
-  metric,
-  ratio = 1,
-  baseline = 0,
-  candidate = 0,
-  smallestEffect = 1,
-}: MetricFigures): number {
-  const { better, floor = 0 } = metricOf(metric);
-  const change = baseline < floor ? Math.max(candidate, floor) / floor : ratio;
-  return (Math.log(change) * (better === 'lower' ? 1 : -1)) / Math.log1p(smallestEffect);
-}
-
-/** For sorting: the worst comes first. Of those that failed in the stage, it is the one that can explain the others. */
-export function byBlame(a: MetricFigures, b: MetricFigures): number {
-  const areOfStage = [a, b].every(({ metric, verdict }) => isOfStage(metric) && verdict === 'fail');
-  const place = ({ metric }: MetricFigures): number => METRIC_NAMES.findIndex((name) => name === metric);
-  return areOfStage ? place(a) - place(b) : excessOf(b) - excessOf(a);
-}
-
-/** The metrics that fail the gate, the worst first. A fault of the candidate is none. */
-export function failedMetrics<Result extends MetricFigures>(results: readonly Result[]): Result[] {
-  return results
-    .filter(({ verdict, action, metric }) => verdict === 'fail' && action === 'fail' && metric !== 'candidate')
-    .sort(byBlame);
-}
-
 /** Passes if no gate of equal sides failed, and one passed. */
 export function selfTestVerdict({ pass, fail }: Record<Verdict, number>, isCutShort: boolean): Verdict {
   return fail > 0 ? 'fail' : pass > 0 && !isCutShort ? 'pass' : 'inconclusive';
 }
 
 /** Metrics that only warn do not count. */
-export function gateVerdict(results: readonly MetricFigures[]): Verdict {
-  return worstVerdict(results.filter(({ action }) => action === 'fail').map(({ verdict }) => verdict));
-}
-
-/** With fewer probes, the slowest and the fastest tenth are single probes. */
-const LEAST_PROBES = 10;
-
-/**
- * Tells how much the disk moved. The sides take turns of a tenth of a second, so that a disk that moves affects both alike. It
- * cannot make the candidate look worse, but it makes the noise larger.
- */
-function diskSteadiness(pairs: readonly Pair[], rules: readonly Rule[]): DiskRuling {
-  const probesMs = ascending(pairs.flatMap(({ diskMs }) => diskMs ?? []));
-  const probes = probesMs.length;
-  if (probes === 0) return { id: 'unprobed' };
-  const [fastMs, slowMs] = [interpolatedQuantile(probesMs, 0.1), interpolatedQuantile(probesMs, 0.9)];
-  if (probes < LEAST_PROBES) return { id: 'few-probes', probes, fastMs, slowMs };
-  const moved = slowMs / fastMs - 1;
-  const isSteady = rules.every((rule) => !metricOf(rule.metric).followsDisk || moved <= rule.smallestEffect);
-  return { id: isSteady ? 'steady' : 'noisy', probes, fastMs, slowMs, moved };
+function gateVerdict(results: readonly MetricFigures[], faults: readonly FaultRuling[]): Verdict {
+  const deciding = [
+    ...results.filter(({ action }) => action === 'fail'),
+    ...faults.filter(({ verdict }) => verdict !== 'pass'),
+  ];
+  return worstVerdict(deciding.map(({ verdict }) => verdict));
 }

@@ -1,4 +1,4 @@
-/** What goes wrong on a side of a gate only now and then. The test of the metrics takes such pairs for noise, so they are counted here. */
+/** What goes wrong on a side of a gate only now and then. It has no size that could be compared, so it is counted. */
 import type { Latency, Verdict } from '../../results/run/index.ts';
 import { binomialUpperTail } from '../../results/stats/index.ts';
 import { longestMs } from '../disk/bounds.ts';
@@ -20,7 +20,9 @@ export type SideFault = Fault & { readonly side: Side };
 
 /** `own` and `others` count the faults of one kind: of the candidate, and of the baseline. */
 export type FaultRuling = { readonly verdict: Verdict } & (
-  Ruling<'fault', { last: SideFault; own: number; others: number }> | Ruling<'cut-short'>
+  | Ruling<'fault', { last: SideFault; own: number; others: number }>
+  | Ruling<'cut-short'>
+  | Ruling<'not-run', { stage: 'pairs' | 'rounds' }>
 );
 
 interface Answers {
@@ -84,7 +86,7 @@ export function isToBlame({ side, kind }: SideFault, faults: readonly SideFault[
 }
 
 /** Whether chance would hardly give one side so many more than the other. */
-export function isOneSided(own: number, others: number): boolean {
+function isOneSided(own: number, others: number): boolean {
   return binomialUpperTail(own + others, 0.5, own) < CHANCE_OF_ONE_SIDE;
 }
 

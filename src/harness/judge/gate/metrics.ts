@@ -1,6 +1,6 @@
 /** What a gate compares, and from which change on it matters. */
 import { DEFAULT_THRESHOLDS, type Limit } from '../thresholds.ts';
-import type { PairedMetric } from './worse.ts';
+import type { Limits, PairedMetric } from './worse.ts';
 
 export type Unit = 'ms' | 'us' | 'bytes' | 'perS' | 'share' | 'count';
 
@@ -25,7 +25,7 @@ export const STAGE_METRICS = {
   followerLagMs: cost('Lag of the slowest member', 1, { floor: 50 }),
   replicatedWatchP50Ms: cost('Watch event on three members, p50', 0.3),
   clusterP99Ms: cost('Response time on three members, p99', 1, { floor: 10 }),
-  keptBytesPerWrite: cost('Memory that stays, per write', 0.05, { unit: 'bytes' }),
+  keptBytesPerWrite: cost('Memory that stays, per write', 0.05, { unit: 'bytes', floor: 1_000 }),
 } as const satisfies Readonly<Record<string, Metric>>;
 
 /**
@@ -34,16 +34,26 @@ export const STAGE_METRICS = {
  */
 export const METRICS = {
   syncsPerWrite: cost('Syncs of the log per write', 0.02, { unit: 'count' }),
-  commitsPerS: cost('Commits of the database per second', 0.1, { unit: 'perS' }),
+  // A slice has about 14 commits, so one more is already 7 %.
+  commitsPerS: cost('Commits of the database per second', 0.1, { margin: 0.3, unit: 'perS' }),
   diskBytesPerWrite: cost('Bytes written to disk per write', 0.05, { unit: 'bytes' }),
   writeCallsPerWrite: cost('System calls that write, per write', 0.05, { unit: 'count' }),
   peerBytesPerWrite: cost('Bytes sent between members per write', 0.02, { unit: 'bytes' }),
-  cpuMsPerWrite: cost('CPU time per write', 0.02),
-  writeP50Ms: cost('Response time of a write, p50', 0.05, { followsDisk: true }),
+  allocationsPerWrite: allocations('write'),
+  allocatedBytesPerWrite: allocatedBytes('write'),
+  allocationsPerRead: allocations('read'),
+  allocatedBytesPerRead: allocatedBytes('read'),
+  allocationsPerPage: allocations('page of a list'),
+  allocatedBytesPerPage: allocatedBytes('page of a list'),
+  allocationsPerChange: allocations('request beside watches', 0.1),
+  allocatedBytesPerChange: allocatedBytes('request beside watches'),
+  cpuMsPerWrite: cost('CPU time per write', 0.02, { margin: 0.1 }),
+  writeP50Ms: cost('Response time of a write, p50', 0.05, { margin: 0.2, followsDisk: true }),
   writeP99Ms: cost('Response time of a write, p99', 0.1, { followsDisk: true, action: 'warn' }),
-  maxRatePerS: cost('Highest rate of writes', 0.05, { better: 'higher', followsDisk: true, unit: 'perS' }),
+  maxRatePerS: cost('Highest rate of writes', 0.05, { margin: 0.2, better: 'higher', followsDisk: true, unit: 'perS' }),
   failoverMs: cost('Time without a leader after it was killed', 0.25, { followsDisk: true, action: 'off' }),
   readP50Ms: cost('Read of one object, p50', 0.25),
+  serializableReadP50Ms: cost('Serializable read of one object, p50', 0.25),
   listP50Ms: cost('Page of a list, p50', 0.25),
   keysOnlyP50Ms: cost('Keys-only list, p50', 0.25),
   countP50Ms: cost('Count-only list, p50', 0.25),
@@ -76,6 +86,8 @@ export const METRIC_NAMES = Object.keys(METRICS) as (keyof typeof METRICS)[];
 
 const PROFILE_METRICS: ReadonlyMap<string, Metric> = new Map([
   ['cpuMsPerRequest', cost('CPU time per request', 0.1)],
+  ['allocationsPerRequest', allocations('request', 0.1)],
+  ['allocatedBytesPerRequest', allocatedBytes('request')],
   ['memoryBytes', cost('Memory', 0.2, { unit: 'bytes' })],
   ['watchP50Ms', cost('Delivery of a watch event, p50', 0.25, { followsDisk: true })],
   ['p99Ms', cost('Response time, p99', 0.5, { followsDisk: true, action: 'warn' })],
@@ -84,8 +96,22 @@ const PROFILE_METRICS: ReadonlyMap<string, Metric> = new Map([
 /** Short requests that can be the first step of a rare operation, so that a slice has only one. */
 const RARE_REQUEST = /^(revision |grant lease)/;
 
+/** Assumed: a pass must rule out twice the smallest effect. A metric whose noise is larger than that has a margin of its own. */
 function cost(name: string, smallestEffect: number, rest: Partial<Metric> = {}): Metric {
-  return { name, better: 'lower', smallestEffect, action: 'fail', followsDisk: false, unit: 'ms', ...rest };
+  const margin = 2 * smallestEffect;
+  return { name, better: 'lower', smallestEffect, margin, action: 'fail', followsDisk: false, unit: 'ms', ...rest };
+}
+
+/**
+ * Source of the limits: above what patch releases of etcd differ by (docs/validation.md). Loads of only a few hundred requests get
+ * twice as much, because reading /metrics allocates too.
+ */
+function allocations(per: string, smallestEffect = 0.05): Metric {
+  return cost(`Allocations per ${per}`, smallestEffect, { unit: 'count' });
+}
+
+function allocatedBytes(per: string): Metric {
+  return cost(`Allocated bytes per ${per}`, 0.1, { unit: 'bytes' });
 }
 
 function diskCost(name: string, limit: Limit): Metric {
@@ -113,14 +139,17 @@ export function isMemory(key: MetricName): boolean {
   return /memoryBytes$/i.test(key) || key === 'keptBytesPerWrite';
 }
 
+export function isAllocation(key: MetricName): boolean {
+  return /(^|\.)(allocations|allocatedBytes)Per\w+$/.test(key);
+}
+
 export function isOfStage(key: MetricName): boolean {
   return Object.hasOwn(STAGE_METRICS, key);
 }
 
 /** How one metric is gated. */
-export interface Rule {
+export interface Rule extends Limits {
   readonly metric: MetricName;
-  readonly smallestEffect: number;
   readonly action: 'fail' | 'warn';
   /** The last day of an accepted regression that has raised the smallest effect. */
   readonly acceptedUntil?: string | undefined;
@@ -132,13 +161,15 @@ export interface Rule {
  */
 const ON_BACKUP = { metrics: ['cpuMsPerWrite', 'writeP50Ms', 'maxRatePerS'], smallestEffect: 0.1 };
 
-export function defaultEffectOf(metric: MetricName, hasBackup = false): number {
-  return hasBackup && ON_BACKUP.metrics.includes(metric) ? ON_BACKUP.smallestEffect : metricOf(metric).smallestEffect;
+export function defaultLimits(metric: MetricName, hasBackup = false): Limits {
+  const { smallestEffect, margin } = metricOf(metric);
+  const isRaised = hasBackup && ON_BACKUP.metrics.includes(metric);
+  return { smallestEffect: isRaised ? ON_BACKUP.smallestEffect : smallestEffect, margin };
 }
 
 export function defaultRules(metrics: readonly MetricName[] = METRIC_NAMES, hasBackup = false): Rule[] {
   return metrics.flatMap((metric) => {
     const { action } = metricOf(metric);
-    return action === 'off' ? [] : [{ metric, smallestEffect: defaultEffectOf(metric, hasBackup), action }];
+    return action === 'off' ? [] : [{ metric, ...defaultLimits(metric, hasBackup), action }];
   });
 }

@@ -1,8 +1,9 @@
 /** What to do about the metrics of a gate. */
 import type { GateDocument, MetricResult } from '../../results/gate.ts';
 import type { Ruling } from '../ruling.ts';
-import { isOfStage } from './metrics.ts';
-import { budgetOfRoundsS, LEAST_ROUNDS } from './rounds.ts';
+import { neededErrors, PAIRS_ALPHA, SCREENING_PAIRS } from './decide.ts';
+import { isOfStage, metricOf } from './metrics.ts';
+import { BUDGET_S, budgetOfRoundsS, DEFAULT_BUDGET_S, LEAST_ROUNDS } from './rounds.ts';
 
 /** A longer gate than this is no advice. */
 const LONGEST_ADVISED_S = 2 * 3_600;
@@ -44,9 +45,9 @@ function moreRounds({ pairs: rounds, profile }: MetricResult): NextStep {
 /** A number is the seconds that a gate needs to decide it. Undefined if there is nothing to do. */
 function remedyOrSeconds(
   result: MetricResult,
-  { verdict: whole, durationS }: Gate,
+  { verdict: whole, durationS, results }: Gate,
 ): Remedy | 'more-rounds' | number | undefined {
-  const { metric, verdict, action, couldHaveSeen, smallestEffect, obstacle } = result;
+  const { metric, verdict, action, pairs, obstacle } = result;
   if (verdict === 'pass') return undefined;
   if (metric === 'candidate') return whole === 'fail' ? undefined : 'run-again';
   if (verdict === 'fail') return action === 'warn' ? 'look' : 'bisect';
@@ -54,9 +55,25 @@ function remedyOrSeconds(
   if (action === 'warn' || whole === 'fail') return undefined;
   if (obstacle !== undefined) return obstacle;
   if (isOfStage(metric)) return 'more-rounds';
-  if (couldHaveSeen === undefined || result.worseIn !== undefined) return 4 * durationS;
-  // The interval shrinks with the square root of the time. With twice the smallest effect in sight, equal builds pass.
-  const excess = Math.log1p(couldHaveSeen) - Math.log1p(smallestEffect!);
-  const neededS = durationS * (excess / Math.log1p(smallestEffect!)) ** 2;
-  return neededS > LONGEST_ADVISED_S ? 'quieter' : Math.max(neededS, 2 * durationS);
+  const scaledS = durationS * Math.max(2, neededPairs(result) / Math.max(1, pairs));
+  // From the default budget on, the rounds take their part of it.
+  const gainsRounds = scaledS > BUDGET_S.pairs && !results.some((one) => isOfStage(one.metric));
+  const neededS = gainsRounds ? (scaledS * DEFAULT_BUDGET_S) / BUDGET_S.pairs : scaledS;
+  return neededS > LONGEST_ADVISED_S ? 'quieter' : neededS;
+}
+
+/** For the nearer of both verdicts, if the change and its noise stay as they were measured. */
+function neededPairs({
+  metric,
+  ratio = 1,
+  noise = 0,
+  smallestEffect = 0,
+  margin = smallestEffect,
+}: MetricResult): number {
+  const change = Math.log(metricOf(metric).better === 'lower' ? ratio : 1 / ratio);
+  const pairsToClear = (distance: number, alpha: number): number =>
+    distance <= 0 ? Infinity : Math.max(-Math.log2(alpha), ((neededErrors(alpha) * noise) / distance) ** 2);
+  const toPass = pairsToClear(Math.log1p(margin) - change, PAIRS_ALPHA.pass);
+  const toFail = SCREENING_PAIRS + pairsToClear(change - Math.log1p(smallestEffect), PAIRS_ALPHA.fail);
+  return Math.ceil(Math.min(toPass, toFail));
 }

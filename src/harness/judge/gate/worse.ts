@@ -1,16 +1,24 @@
-/** Is the candidate worse? The one rule of `gate` and `compare`: Wilcoxon's signed-rank test on the ratios of the pairs, and a count of extreme ones. */
-import { worstVerdict, type Verdict } from '../../results/run/index.ts';
-import { holmAdjusted, largest, pShiftAbove, pShiftBelow, type PairedFigure } from '../../results/stats/index.ts';
-import { isOneSided, SAME_CAUSE_FACTOR } from './faults.ts';
+/**
+ * Is the candidate worse? The one rule for the pairs and rounds of `gate`, and for `compare`: Fisher's randomization test on the
+ * logarithms of the ratios. A fail is a one-sided test against the smallest effect, and a pass a test of non-inferiority.
+ */
+import type { Verdict } from '../../results/run/index.ts';
+import { largest, pAboveZero, type PairedFigure } from '../../results/stats/index.ts';
 
-export interface PairedMetric {
+/** Relative changes: 0.05 is 5 %. */
+export interface Limits {
+  /** The smallest change that matters. */
+  readonly smallestEffect: number;
+  /** The change that a pass must rule out. It is at least the smallest effect. */
+  readonly margin: number;
+}
+
+export interface PairedMetric extends Limits {
   readonly name: string;
   readonly better: 'lower' | 'higher';
-  /** The smallest relative change that matters: 0.05 is 5 %. */
-  readonly smallestEffect: number;
   /** The limit of a disk. Below it, no change matters. */
   readonly limitMs?: number;
-  /** In the unit of the metric. A smaller baseline counts as this much, because nobody feels twice of almost nothing. */
+  /** In the unit of the metric. A smaller figure counts as this much, because nobody feels twice of almost nothing. */
   readonly floor?: number;
   readonly pairs: readonly PairedFigure[];
 }
@@ -22,70 +30,59 @@ export interface ErrorRates {
   readonly missed: number;
 }
 
-/** Source: assumed; people stop trusting a gate that raises a false alarm more often than once in a hundred. */
+/** Of stored runs. Source: assumed; people stop trusting a check that raises a false alarm more often than once in a hundred. */
 export const ERROR_RATES: ErrorRates = { falseAlarms: 0.01, missed: 0.05 };
 
-export interface Judged {
-  readonly verdict: Verdict;
-  /** Only if the count of extreme pairs has decided. */
-  readonly worseIn?: number;
-  readonly worstRatio?: number;
+/** The largest p-value that gives each verdict. */
+export type Alpha = Readonly<Record<'fail' | 'pass', number>>;
+
+/** Assumed: a pair that is over twice its limit is no ordinary noise. */
+const OUTLIER_EXCESS = Math.log(2);
+/** Stands for a cost that has fallen to zero, whose logarithm cannot be added up. */
+const MIN_EXCESS = Math.log(0.001);
+
+/** The first `screeningPairs` cannot fail it. */
+export function judgeMetric(metric: PairedMetric, alpha: Alpha, screeningPairs = 0): Verdict {
+  if (pWorse({ ...metric, pairs: metric.pairs.slice(screeningPairs) }) <= alpha.fail) return 'fail';
+  const awaitsConfirmation = pWorse(metric) <= alpha.pass;
+  return !awaitsConfirmation && pWithin(metric, metric.margin) <= alpha.pass ? 'pass' : 'inconclusive';
 }
 
-/** For each metric: `fail` if it is worse by more than its smallest effect, `pass` if it is shown not to be. */
-export function judgeMetrics(metrics: readonly PairedMetric[], { falseAlarms, missed }: ErrorRates): Judged[] {
-  const excesses = metrics.map((metric) => metric.pairs.flatMap((pair) => excessOf(pair, metric) ?? []));
-  const proven = excesses.map((excess) => excess.filter((one) => one < Infinity));
-  const pWorse = holmAdjusted(proven.map((excess) => pShiftAbove(excess, 0)));
-  return excesses.map((excess, i) => {
-    // A pass needs no correction, because every metric must pass.
-    const verdict = pWorse[i]! <= falseAlarms ? 'fail' : pShiftBelow(excess, 0) <= missed ? 'pass' : 'inconclusive';
-    const extremes = judgeExtremes(metrics[i]!);
-    return worstVerdict([verdict, extremes.verdict]) === verdict ? { verdict } : extremes;
+/** The p-value for "worse by more than the smallest effect". */
+export function pWorse(metric: PairedMetric): number {
+  return pAboveZero(logExcesses(metric).filter(Number.isFinite));
+}
+
+/** The p-value for "not worse by `effect`". A pair that only one side measured proves no regression, but counts against a pass. */
+export function pWithin(metric: PairedMetric, effect: number): number {
+  const all = logExcesses({ ...metric, smallestEffect: effect });
+  return pAboveZero(all.map((excess) => (Number.isFinite(excess) ? -excess : -OUTLIER_EXCESS)));
+}
+
+/** No change is large enough to give a smaller one. */
+export function minPValue(pairCount: number): number {
+  return 2 ** -pairCount;
+}
+
+/** For each pair, the logarithm of the candidate's cost over its limit. Infinite if only one side has the figure. */
+function logExcesses(metric: PairedMetric): number[] {
+  return metric.pairs.flatMap((pair) => {
+    const { baseline, candidate } = floored(pair, metric);
+    if (!baseline && baseline === candidate) return [];
+    if (baseline === undefined || candidate === undefined) return Infinity;
+    const share =
+      metric.better === 'lower' ? candidate / limitOf(baseline, metric) : baseline / limitOf(candidate, metric);
+    return Math.max(MIN_EXCESS, Math.log(share));
   });
 }
 
-/** A pair is extreme beyond this many times the limit. Source: of the 257 recorded pairs of equal sides, none was in a metric that decides. */
-const EXTREME_FACTOR = 2;
-/** Assumed: one extreme pair, or fewer than one in twenty, can be a busy machine's. */
-const LEAST_EXTREMES = { count: 2, share: 0.05 };
-
-/** Ranks take a regression for noise if it shows in a few pairs, however large it is. So these are counted, as faults are. */
-function judgeExtremes(metric: PairedMetric): Judged {
-  const { compared, worse, better, worstRatio } = countExcesses(metric, EXTREME_FACTOR);
-  const isFrequent = worse >= LEAST_EXTREMES.count && worse - better >= LEAST_EXTREMES.share * compared;
-  const isSuspect = isFrequent && worse > SAME_CAUSE_FACTOR * better;
-  return {
-    verdict: !isSuspect ? 'pass' : isOneSided(worse, better) ? 'fail' : 'inconclusive',
-    worseIn: worse,
-    worstRatio,
-  };
-}
-
-/** In how many pairs the candidate is over `factor` times its limit, and in how many the baseline would be if the sides were swapped. */
-export function countExcesses(
-  metric: PairedMetric,
-  factor = 1,
-): Record<'compared' | 'worse' | 'better' | 'worstRatio', number> {
-  const pairs = metric.pairs.filter(({ baseline, candidate }) => baseline !== undefined && candidate !== undefined);
-  const excesses = (of: readonly PairedFigure[]): number[] =>
-    of.flatMap((pair) => excessOf(pair, metric) ?? []).filter((excess) => excess < Infinity);
-  const own = excesses(pairs);
-  const swapped = excesses(pairs.map(({ baseline, candidate }) => ({ baseline: candidate, candidate: baseline })));
-  const [worse, better] = [own, swapped].map((all) => all.filter((excess) => excess > Math.log(factor)).length);
-  const worstRatio = Math.exp(largest(own)) * (1 + metric.smallestEffect);
-  return { compared: pairs.length, worse: worse!, better: better!, worstRatio };
-}
-
-/**
- * By how much a pair is worse than it may be, as a logarithm. What only one side measured is infinitely worse: it counts against a
- * pass, but is no proof of a regression.
- */
-function excessOf({ baseline, candidate }: PairedFigure, metric: PairedMetric): number | undefined {
-  if (!baseline && baseline === candidate) return undefined;
-  if (baseline === undefined || candidate === undefined) return Infinity;
-  const [cost, before] = metric.better === 'lower' ? [candidate, baseline] : [baseline, candidate];
-  return Math.log(cost / limitOf(before, metric));
+export function floored(
+  { baseline, candidate }: PairedFigure,
+  { floor = 0 }: Pick<PairedMetric, 'floor'>,
+): PairedFigure {
+  const raised = (value: number | undefined): number | undefined =>
+    value === undefined ? value : Math.max(value, floor);
+  return { baseline: raised(baseline), candidate: raised(candidate) };
 }
 
 /** The cost above which a candidate is worse than this baseline. */
@@ -96,7 +93,17 @@ export function limitOf(
   return Math.max(Math.max(baseline, floor) * (1 + smallestEffect), limitMs);
 }
 
-/** With a lower rate of false alarms no difference is large enough to fail: the smallest p-value of n pairs is 2^-n. */
-export function leastFalseAlarms(pairCount: number, metricCount: number): number {
-  return metricCount * 2 ** -pairCount;
+/** How many pairs were over the limit, and the largest ratio. They describe a result, and decide nothing. */
+export type Excesses = Readonly<Record<'worseIn' | 'worstRatio', number>>;
+
+export function excesses(metric: PairedMetric, minExcess = 0): Excesses {
+  const all = logExcesses(metric).filter(Number.isFinite);
+  const worseIn = all.filter((excess) => excess > minExcess).length;
+  return { worseIn, worstRatio: Math.exp(largest(all)) * (1 + metric.smallestEffect) };
+}
+
+/** Only if most pairs are within the limit and some far over it, which a mean would hide. */
+export function outliers(metric: PairedMetric): Excesses | undefined {
+  const far = excesses(metric, OUTLIER_EXCESS);
+  return far.worseIn > 0 && 2 * excesses(metric).worseIn < logExcesses(metric).length ? far : undefined;
 }

@@ -1,6 +1,6 @@
 /** After a gate has failed: where the candidate spends more, and what to type next. */
 import { shellWord } from '../../../common/base/shell.ts';
-import { failedMetrics } from '../../judge/gate/decide.ts';
+import { failedMetrics } from '../../judge/gate/ranking.ts';
 import type { CostKind, Explanation, GateDocument } from '../../results/gate.ts';
 import { metricOf } from '../../judge/gate/metrics.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
@@ -36,9 +36,9 @@ export function acceptedFile(gate: Pick<GateDocument, 'results' | 'startedAt' | 
   if (Number.isNaN(until.getTime())) return undefined;
   const reason = JSON.stringify(`Comes with ${gate.candidate.target}`);
   const entries = failedMetrics(gate.results).map(({ metric, ratio = 1, interval = [ratio, ratio], worstRatio }) => {
-    const { better, smallestEffect } = metricOf(metric);
-    // The next gate passes only if it is clearly within the limit, so the usual limit comes on top.
-    const worst = (worstRatio ?? (better === 'lower' ? interval[1] : 1 / interval[0])) * (1 + smallestEffect);
+    const { better, margin } = metricOf(metric);
+    // The next gate passes only if it is clearly within the limit, so the usual margin comes on top.
+    const worst = (worstRatio ?? (better === 'lower' ? interval[1] : 1 / interval[0])) * (1 + margin);
     const key = metric.includes('.') ? JSON.stringify(metric) : metric;
     const upTo = `${5 * Math.ceil(20 * (worst - 1))}%`;
     return `  - { metric: ${key}, upTo: ${upTo}, until: ${until.toISOString().slice(0, 10)}, reason: ${reason} }`;

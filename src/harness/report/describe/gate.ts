@@ -1,12 +1,12 @@
 /** A gate, and the self-test that counts its false alarms. */
-import { byBlame, excessOf, failedMetrics } from '../../judge/gate/decide.ts';
+import { byBlame, decidingResult, isProblem, shareOfLimit } from '../../judge/gate/ranking.ts';
 import { isOfStage, metricOf } from '../../judge/gate/metrics.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
 import { LEAST_ROUNDS } from '../../judge/gate/rounds.ts';
-import { limitOf } from '../../judge/gate/worse.ts';
+import { floored, limitOf } from '../../judge/gate/worse.ts';
 import { COVERAGE_NOTE, type GateDocument, type MetricResult, type Round } from '../../results/gate.ts';
 import { countOf, formatMs, formatNumber, formatSeconds, formatShare, holdsForText } from '../../results/run/index.ts';
-import { logRatios } from '../../results/stats/index.ts';
+import { logRatios, ratioOf } from '../../results/stats/index.ts';
 import { answer, chart, detail, folded, inShort, line, itemOf, list, MARKS, section, table } from '../blocks.ts';
 import type { AnswerBlock, Blocks, Cell, CheckRow, Item, Mark } from '../blocks.ts';
 import { type Change, changesChart } from '../charts/changes.ts';
@@ -41,7 +41,16 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   const head = [summed, whereSection(gate), acceptSection(gate)];
   if (summary) return head;
   const results = worstMetricsFirst(gate.results).filter(hasFigures);
-  const columns = ['Metric', 'Change', '95% interval', 'Baseline', 'Candidate', 'Limit', 'Smallest detectable change'];
+  const columns = [
+    'Metric',
+    'Change',
+    '95% interval',
+    'Baseline',
+    'Candidate',
+    'Limit',
+    'Ruled out',
+    'Smallest detectable change',
+  ];
   const rows = results.map(tableRow);
   const data = { columns, rows: rows.map((row) => row.map((cell) => itemOf(cell).text)) };
   const note = `${PAIRED} The smallest detectable change is found in nine of ten gates on this machine.`;
@@ -60,7 +69,7 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
       folded(`All ${countOf(rows.length, 'metric')}`, all),
       chart('changes', () =>
         changesChart(
-          results.flatMap((one) => changeOf(one, rounds)),
+          results.flatMap((one) => changeOf(one, rounds, one === decidingResult(gate))),
           data,
         ),
       ),
@@ -91,88 +100,120 @@ function tableRow(result: MetricResult): Cell[] {
   const { ratio, couldHaveSeen } = result;
   const seen =
     ifKnown(couldHaveSeen, (share) => (share > 1 ? 'over 100%' : formatShare(share))) ??
-    (isOfStage(result.metric) ? '–' : 'too noisy');
+    (isOfStage(result.metric) ? '–' : 'too few pairs');
   return [
     { mark: markOf(result), text: nameOf(result) },
     ifKnown(ratio, changeText) ?? '–',
     intervalText(result) ?? '–',
     ...figuresOf(result),
     limitText(result) ?? '–',
+    ifKnown(result.ruledOut, (effect) => effectText(result.metric, effect)) ?? '–',
     seen,
   ];
 }
 
-/** With too few pairs there is no interval to draw. */
-function changeOf(result: MetricResult, rounds: readonly Round[]): Change[] {
-  const { metric, verdict, ratio, baseline, couldHaveSeen, smallestEffect } = result;
-  const ratios = logRatios(rounds.map((one) => ({ baseline: one.baseline[metric], candidate: one.candidate[metric] })));
-  const range = [Math.exp(Math.min(...ratios)), Math.exp(Math.max(...ratios))] as const;
-  const interval = ratios.length > 0 ? range : couldHaveSeen === undefined ? undefined : result.interval;
-  if (!ratio || !baseline || !interval?.every((bound) => bound > 0 && bound < Infinity)) return [];
+/** With too few pairs there is no interval to draw, but the metric that the headline names is always drawn. */
+function changeOf(result: MetricResult, rounds: readonly Round[], isDeciding: boolean): Change[] {
+  const { metric, verdict, baseline = 0, candidate = 0 } = result;
+  if (tooFew(result) === 'pairs' && verdict === 'inconclusive' && !isDeciding) return [];
   const known = metricOf(metric);
-  const worse = limitOf(baseline, { ...known, smallestEffect: smallestEffect ?? known.smallestEffect }) / baseline;
-  const label = `${MARKS[verdict].sign} ${nameOf(result)}: ${changeText(ratio)}`;
+  // A line of a history has no rounds, but their medians.
+  const measured =
+    rounds.length > 0
+      ? rounds.map((one) => ({ baseline: one.baseline[metric], candidate: one.candidate[metric] }))
+      : [{ baseline, candidate }];
+  const figures = measured.map((pair) => floored(pair, known));
+  const { ratio, interval } = isOfStage(metric) && logRatios(figures).length > 0 ? ratioOf(figures) : result;
+  const base = Math.max(baseline, known.floor ?? 0);
+  if (!ratio || !base || !interval?.every((bound) => bound > 0 && bound < Infinity)) return [];
+  const worse = limitOf(base, { ...known, smallestEffect: result.smallestEffect ?? known.smallestEffect }) / base;
+  const change = known.floor === undefined ? changeText(result.ratio ?? ratio) : figuresOf(result).join(' → ');
+  const label = `${MARKS[verdict].sign} ${nameOf(result)}: ${change}`;
   return [{ label, verdict, ratio, interval, limit: known.better === 'lower' ? worse : 1 / worse }];
 }
 
 /** A gate at a glance: the answer, the metrics that are worse or undecided, and the next step. */
 function gateSummary(gate: ResultOf<'gate'>): Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'notes' | 'next'> {
-  const deciding = gate.results.filter(({ action, verdict }) => action === 'fail' && verdict === gate.verdict);
-  const problem = gate.verdict === 'pass' ? undefined : deciding.find(isProblem);
-  const text = problem?.text ?? headline(gate, deciding);
+  const deciding = decidingResult(gate);
+  const text = headline(gate, deciding);
   const measured = worstMetricsFirst(gate.results).filter((one) => hasFigures(one) && !isIdle(one));
-  const open = measured.filter(({ verdict }) => verdict !== 'pass').length;
+  // A fail ends the gate, so most other metrics have had no time to be decided.
+  const open = measured.filter((one) =>
+    gate.verdict === 'fail' ? markOf(one) === 'fail' : one.verdict !== 'pass',
+  ).length;
   const least = gate.verdict === 'fail' ? 0 : ROWS.minimum;
   const shown = measured.slice(0, Math.min(ROWS.maximum, Math.max(least, open)));
   const rest = measured.slice(shown.length);
   const restRows = ORDER.flatMap((mark) => {
     const { length } = rest.filter((one) => markOf(one) === mark);
-    return length === 0 ? [] : { mark, name: countOf(length, 'more metric'), value: '', limit: '' };
+    const value = gate.verdict === 'fail' && mark === 'inconclusive' ? 'not measured to the end' : '';
+    return length === 0 ? [] : { mark, name: countOf(length, 'more metric'), value, limit: '' };
   });
   const remarks = [
+    gate.verdict === 'pass' && ruledOutText(gate.results),
+    gate.verdict === 'inconclusive' && deciding && noiseText(deciding),
     gate.disk.verdict !== 'pass' && gate.disk.text,
     holdsForText(gate.cluster),
     shown.some((one) => !isOfStage(one.metric) && mediansDiffer(one)) && PAIRED,
     // The list of what was covered is long, and stands in the details.
     ...gate.notes.filter((note) => !isCoverage(note)),
   ];
-  const problems = gate.results.filter((one) => isProblem(one) && one !== problem);
+  const problems = gate.results.filter((one) => isProblem(one) && one !== deciding);
   const notes: Item[] = [
     ...problems.map((one) => ({ mark: one.verdict, text: one.text })),
     ...remarks.flatMap((remark) => (remark ? { text: remark } : [])),
   ];
   const checks = [...shown.map(checkRow), ...restRows];
-  return { verdict: gate.verdict, text, checks, notes, next: nextSteps(gate).map(nextStepText) };
+  const next = nextSteps(gate).map((step) => nextStepText(step, gate.changes));
+  return { verdict: gate.verdict, text, checks, notes, next };
 }
 
 function isCoverage(note: string): boolean {
   return note.startsWith(COVERAGE_NOTE);
 }
 
-/** Its figures do not show what is wrong. */
-function isProblem({ metric, obstacle }: MetricResult): boolean {
-  return metric === 'candidate' || obstacle !== undefined;
-}
-
 function hasFigures({ baseline, candidate }: MetricResult): boolean {
   return baseline !== undefined && candidate !== undefined;
 }
 
-function headline({ verdict, results }: ResultOf<'gate'>, deciding: readonly MetricResult[]): string {
+function headline({ verdict, results }: ResultOf<'gate'>, deciding: MetricResult | undefined): string {
   if (verdict === 'pass') {
     const hasWarning = results.some((result) => result.verdict === 'fail');
     return `The candidate is not worse than the baseline${hasWarning ? ', except in what only warns' : ''}.`;
   }
-  if (deciding.length === 0) return 'No metric that can fail the gate was measured.';
-  if (verdict === 'fail')
-    return `The candidate is worse than the baseline in “${nameOf(failedMetrics(deciding)[0]!)}”.`;
-  const lacking = new Set(deciding.map(tooFew));
-  if (!lacking.has(undefined)) return `Too few ${[...lacking].join(' and ')} to tell whether the candidate is worse.`;
-  const open = deciding.filter((one) => tooFew(one) === undefined).sort(byBlame)[0]!;
+  if (deciding === undefined) return 'No metric that can fail the gate was measured.';
+  if (isProblem(deciding)) return deciding.text;
+  const name = `“${nameOf(deciding)}”`;
+  if (verdict === 'fail') return `The candidate is worse than the baseline in ${name}.`;
+  const lacking = tooFew(deciding);
+  if (lacking !== undefined) return `Too few ${lacking} to tell whether the candidate is worse in ${name}.`;
   // Some pairs or rounds can be far over the limit while the typical one is within it.
-  return excessOf(open) > 1 || open.worseIn
-    ? `The candidate may be worse than the baseline in “${nameOf(open)}”.`
-    : `“${nameOf(open)}” varies too much to tell whether the candidate is worse.`;
+  return shareOfLimit(deciding) > 1 || deciding.worseIn
+    ? `The candidate may be worse than the baseline in ${name}.`
+    : `${name} varies too much to tell whether the candidate is worse.`;
+}
+
+/** Names the metric whose margin is furthest from its limit, because a pass says least about that one. */
+function ruledOutText(results: readonly MetricResult[]): string | undefined {
+  const passed = results.filter(({ action, ruledOut }) => action === 'fail' && ruledOut !== undefined);
+  if (passed.length === 0) return undefined;
+  const width = ({ ruledOut, smallestEffect }: MetricResult): number => ruledOut! / smallestEffect!;
+  const [widest, ...others] = passed.filter((one) => width(one) > 1).sort((a, b) => width(b) - width(a));
+  if (widest === undefined) return 'Ruled out: a change over the limit of any metric.';
+  const withinLimit = passed.length - others.length - 1;
+  const parts = [
+    `${effectText(widest.metric, widest.ruledOut!)} in “${nameOf(widest)}”`,
+    others.length > 0 && `the margin of ${countOf(others.length, 'more metric')}`,
+    withinLimit > 0 && `the limit of ${countOf(withinLimit, 'other')}`,
+  ];
+  return `Ruled out: ${joined(parts, ', ')}.`;
+}
+
+function noiseText(result: MetricResult): string | undefined {
+  const { metric, noise, margin, pairs } = result;
+  if (noise === undefined || margin === undefined) return undefined;
+  const measured = countOf(pairs, isOfStage(metric) ? 'round' : 'pair');
+  return `“${nameOf(result)}” varied by ${formatShare(noise)} over ${measured}. A pass must rule out ${effectText(metric, margin)}.`;
 }
 
 function tooFew({ metric, pairs, couldHaveSeen }: MetricResult): 'pairs' | 'rounds' | undefined {
@@ -180,9 +221,13 @@ function tooFew({ metric, pairs, couldHaveSeen }: MetricResult): 'pairs' | 'roun
   return couldHaveSeen === undefined ? 'pairs' : undefined;
 }
 
-/** It only warns, is undecided, and was measured within its limit: there is nothing to warn of. */
+/** It only warns, is undecided, and was within its limit or hardly measured: there is nothing to warn of. */
 function isIdle(result: MetricResult): boolean {
-  return result.action === 'warn' && result.verdict === 'inconclusive' && excessOf(result) <= 1;
+  return (
+    result.action === 'warn' &&
+    result.verdict === 'inconclusive' &&
+    (shareOfLimit(result) <= 1 || tooFew(result) !== undefined)
+  );
 }
 
 /** A metric that only warns decides nothing. */
@@ -210,13 +255,15 @@ function mediansDiffer({ baseline = 0, candidate = 0, ratio }: MetricResult): bo
   return ratio !== undefined && Math.abs(candidate / baseline / ratio - 1) > 0.05;
 }
 
+function effectText(metric: string, effect: number): string {
+  return metricOf(metric).better === 'lower' ? `+${formatShare(effect)}` : changeText(1 / (1 + effect));
+}
+
 /** It has the direction, and the reason why a large change can pass. `space` can keep its first words on one line. */
 export function limitText({ metric, smallestEffect, acceptedUntil }: MetricResult, space = ' '): string | undefined {
   if (smallestEffect === undefined) return undefined;
   const known = metricOf(metric);
-  const { better } = known;
-  const limit =
-    better === 'lower' ? ['above', `+${formatShare(smallestEffect)}`] : ['below', changeText(1 / (1 + smallestEffect))];
+  const limit = [known.better === 'lower' ? 'above' : 'below', effectText(metric, smallestEffect)];
   const floor = ifKnown(
     limitOf(0, { ...known, smallestEffect }) || undefined,
     (least) => `and ${shownMetric(metric).format(least)}`,
@@ -224,7 +271,7 @@ export function limitText({ metric, smallestEffect, acceptedUntil }: MetricResul
   return joined([['worse', ...limit].join(space), floor, acceptedUntil && `(accepted until ${acceptedUntil})`], ' ');
 }
 
-/** With too few pairs it is not reliable. Where a count decides, that stands in its place. */
+/** With too few pairs it is not reliable. For rounds, and for a regression that comes and goes, a count stands in its place. */
 function intervalText({
   metric,
   pairs,
@@ -249,7 +296,7 @@ function checkRow(result: MetricResult): CheckRow {
     name: nameOf(result),
     value: change && range ? `${change} (${range})` : (change ?? range ?? ''),
     limit: joined([figuresOf(result).join('\u00a0→\u00a0'), limitText(result, '\u00a0')], ', '),
-    // Where a count of pairs decides, the change is not what is limited.
-    share: change && result.smallestEffect && !result.worseIn ? Math.max(0, excessOf(result)) : undefined,
+    // Where a count is shown, the change is not what is limited.
+    share: change && result.smallestEffect && !result.worseIn ? Math.max(0, shareOfLimit(result)) : undefined,
   };
 }

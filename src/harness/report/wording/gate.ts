@@ -1,6 +1,7 @@
 /** The rulings of a gate in words. */
 import { shellWord } from '../../../common/base/shell.ts';
-import type { Decision, DiskRuling, MetricRuling } from '../../judge/gate/decide.ts';
+import type { Decision, MetricRuling } from '../../judge/gate/decide.ts';
+import type { DiskRuling } from '../../judge/gate/disk-noise.ts';
 import type { Fault, FaultRuling } from '../../judge/gate/faults.ts';
 import { metricOf, type Unit } from '../../judge/gate/metrics.ts';
 import type { NextStep } from '../../judge/gate/next-step.ts';
@@ -44,8 +45,7 @@ export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, und
   return `${name}: ${formatNumber(found.ratio!)} × the baseline (${found.interval!.map(formatNumber).join(' to ')}), ${meaning}.`;
 }
 
-/** The context is the clause about the disk. */
-const METRIC: Wording<MetricRuling, string, string> = {
+const METRIC: Wording<MetricRuling, string> = {
   'no-ratio'({ metric, baseline, candidate }) {
     const { name, format } = shownMetric(metric);
     const [before, after] = [baseline, candidate].map((one) => (one === undefined ? 'not measured' : format(one)));
@@ -56,14 +56,13 @@ const METRIC: Wording<MetricRuling, string, string> = {
     const { name, format } = shownMetric(metric);
     return `${name}: ${format(baseline!)} for the baseline, ${format(candidate!)} for the candidate, which was over its limit in ${worseIn} of ${countOf(pairs, 'round')}.`;
   },
-  ratio(result, disk) {
-    const smallestEffect = result.smallestEffect!;
-    const undecided = {
-      'noisy-disk': `inconclusive. ${disk}`,
-      'near-limit': `too close to ${formatShare(smallestEffect)} to decide`,
-      'few-pairs': `too few pairs to decide (${result.pairs})`,
-    };
-    return ratioText({ ...metricOf(result.metric), smallestEffect }, result, undecided[result.doubt]);
+  ratio(result) {
+    const { metric, pairs, doubt, noise = 0, ruledOut, smallestEffect } = result;
+    const undecided =
+      doubt === 'noise'
+        ? `undecided after ${pairs} pairs that vary by ${formatShare(noise)}`
+        : `too few pairs to decide (${pairs})`;
+    return ratioText({ ...metricOf(metric), smallestEffect: ruledOut ?? smallestEffect! }, result, undecided);
   },
 };
 
@@ -76,16 +75,26 @@ function diskClause(disk: DiskRuling): string {
   return `${finding}: a sync took ${formatMs(disk.fastMs)} to ${formatMs(disk.slowMs)}`;
 }
 
-export type WordedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk'>;
+export type WordedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
 
-export function wordedDecision({ verdict, results, disk }: Decision): WordedDecision {
-  const clause = diskClause(disk);
+/** A fault that counts against the candidate becomes a result, and any other a note. */
+export function wordedDecision({ verdict, results, faults, disk }: Decision, pairs: number): WordedDecision {
+  const texts = faults.map(wordedFault);
+  const notes = texts.filter((one) => one.verdict === 'pass').map(({ text }) => text);
+  const problems = texts
+    .filter((one) => one.verdict !== 'pass')
+    .map((one): MetricResult => ({ metric: 'candidate', action: 'fail', pairs, ...one }));
   const stored = results.map((ruling): MetricResult => {
     const { id: _id, doubt: _doubt, ...figures } = ruling;
-    return { ...figures, text: worded(METRIC, ruling, clause) };
+    return { ...figures, text: worded(METRIC, ruling, undefined) };
   });
   const moved = disk.moved !== undefined && { moved: disk.moved };
-  return { verdict, results: stored, disk: { verdict: disk.verdict, ...moved, text: `${clause}.` } };
+  return {
+    verdict,
+    results: [...problems, ...stored],
+    notes,
+    disk: { verdict: disk.verdict, ...moved, text: `${diskClause(disk)}.` },
+  };
 }
 
 const FAULT: Wording<Fault, string> = {
@@ -109,6 +118,10 @@ export function faultText(fault: Fault): string {
 
 export function wordedFault(ruling: FaultRuling): Pick<MetricResult, 'verdict' | 'text'> {
   if (ruling.id === 'cut-short') return { verdict: ruling.verdict, text: 'The gate was cut short.' };
+  if (ruling.id === 'not-run') {
+    const missing = ruling.stage === 'pairs' ? 'pair' : 'round with three members';
+    return { verdict: ruling.verdict, text: `No ${missing} could be measured.` };
+  }
   const { verdict, last, own, others } = ruling;
   const counts = last.kind === 'broken' ? '' : ` (candidate: ${countOf(own, 'time')}, baseline: ${others})`;
   return { verdict, text: `The ${last.side} ${faultText(last)}${counts}` };
@@ -121,16 +134,23 @@ const STEP: Wording<NextStep, string> = {
     `To find the commit, let git bisect run this gate with ${profile === undefined ? '' : `--profile ${shellWord(profile)} `}--bisect`,
   generator: () => 'Use more --generators on a machine with more CPUs, or set action: warn in --rules',
   'one-sided': () => 'Set up both sides alike, or set action: off in --rules',
-  quieter: () => 'Use a quieter machine, or raise smallestEffect in the rules',
+  quieter: () => 'Use a quieter machine, or set a wider margin in --rules',
   longer: ({ minutes, profile }) =>
     `Measure longer: ${profile === undefined ? '' : `--profile ${profile} `}--time-budget ${minutes}m`,
 };
 
 const MOST_KEYS = 4;
 
-export function nextStepText(step: NextStep): string {
-  const text = worded(STEP, step, undefined);
+/** `changes`: what the sides differ in, if they are the same program. There is no commit to find then. */
+export function nextStepText(step: NextStep, changes?: readonly string[]): string {
+  const text = step.id === 'bisect' && changes ? sameProgramText(changes) : worded(STEP, step, undefined);
   if (step.id === 'longer') return text;
   const { metrics } = step;
   return `${text} (for ${metrics.length > MOST_KEYS ? countOf(metrics.length, 'metric') : metrics.join(', ')})`;
+}
+
+function sameProgramText(changes: readonly string[]): string {
+  if (changes.length === 0) return 'Both sides are the same, so this is a false alarm: raise smallestEffect in --rules';
+  const remedy = changes.length === 1 ? 'undo that change' : 'gate one change at a time';
+  return `The sides differ only in ${changes.join(', ')}: ${remedy}, or accept the cost`;
 }

@@ -14,7 +14,6 @@
  */
 import normalCdf from '@stdlib/stats-base-dists-normal-cdf';
 import { median, robustDeviation } from './quantile.ts';
-import { doubledRanks } from './signed-rank.ts';
 import { sum } from './sum.ts';
 
 export interface ChangePoint {
@@ -174,4 +173,17 @@ export function steadyState(series: ArrayLike<number>): SteadyState {
   while (first > 0 && Math.abs(levels[first - 1]! / levels[last]! - 1) <= SAME_LEVEL_SHARE) first--;
   const from = starts[first]!;
   return { reached: from <= values.length / 2, from, level: median(values.subarray(from)) };
+}
+
+/** Twice the rank of each value, so that the mean rank of equal values is a whole number. */
+function doubledRanks(values: readonly number[]): number[] {
+  const order = values.map((_, i) => i).sort((a, b) => values[a]! - values[b]!);
+  const ranks = new Array<number>(values.length);
+  for (let from = 0; from < order.length;) {
+    let to = from;
+    while (to + 1 < order.length && values[order[to + 1]!] === values[order[from]!]) to++;
+    for (let i = from; i <= to; i++) ranks[order[i]!] = from + to + 2;
+    from = to + 1;
+  }
+  return ranks;
 }

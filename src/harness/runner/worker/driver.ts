@@ -19,7 +19,8 @@ import type {
 } from '../../workload/index.ts';
 import type { LoadCaller, LoadClient, LoadError } from '../client/index.ts';
 import { openAndCloseWatch } from '../client/watch-call.ts';
-import { GRAIN_MS, type Pacer } from './pacer.ts';
+import { GRAIN_MS } from './pacer-shared.ts';
+import type { Pacer } from './pacer.ts';
 import type { Recorder } from './recorder.ts';
 
 interface DriverOptions {
@@ -235,7 +236,8 @@ export class Driver {
     if (error === undefined) {
       const wrote = call.write !== undefined && reply.succeeded;
       recorder.completed(call.class, active.intendedMs, active.sentMs, answeredMs, !reply.succeeded);
-      revisions.answered(method, reply.revision, wrote, active.highestAtSend);
+      const mayBeStale = call.method === 'range' && call.request.serializable === true;
+      if (!mayBeStale) revisions.answered(method, reply.revision, wrote, active.highestAtSend);
       if (wrote) ledger.acknowledged(call.write, reply.revision);
       if (reply.ttlS > 0) ledger.leased(reply.leaseId, active.sentMs + reply.ttlS * 1_000);
       this.step(active, reply, answeredMs);

@@ -162,7 +162,8 @@ export const startGeneratorHere: StartGenerator = ({ onMessage, onExit }) => {
   child.once('exit', (code, signal) => onExit(signal ?? `exit code ${code}`));
   return {
     send: (message) => {
-      if (child.connected) child.send(message);
+      // A process that is just ending cannot be written to. `onExit` reports that.
+      if (child.connected) child.send(message, () => undefined);
     },
     kill: () => void child.kill('SIGKILL'),
   };

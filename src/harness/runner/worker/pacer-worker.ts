@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert } from '../../../common/base/errors.ts';
 import { realClock } from '../../../common/platform/clock.ts';
-import { GRAIN_MS, PACER } from './pacer.ts';
+import { GRAIN_MS, PACER } from './pacer-shared.ts';
 
 const port = parentPort;
 assert(port !== null, 'pacer-worker.ts must run in a worker thread');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
-import { decide, LOOKS } from '../../../../src/harness/judge/gate/decide.ts';
+import { decide } from '../../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../../src/harness/judge/gate/metrics.ts';
 import { comparedFigures as changes } from '../../../../src/harness/judge/gate/run-figures.ts';
 import { comparedFigures } from '../../../../src/harness/probe/fio.ts';
@@ -78,9 +78,8 @@ describe('compare', () => {
       (_, i) => [runs[2 * i]!.total.responseMs, runs[2 * i + 1]!.total.responseMs] as const,
     );
     const gate = decide(
-      latencies.map(([a, b]) => ({ baseline: { writeP50Ms: a.p50! }, candidate: { writeP50Ms: b.p50! } })),
-      defaultRules(),
-      LOOKS.length - 1,
+      { pairs: latencies.map(([a, b]) => ({ baseline: { writeP50Ms: a.p50! }, candidate: { writeP50Ms: b.p50! } })) },
+      defaultRules().map((rule) => ({ ...rule, margin: rule.smallestEffect })),
     );
     expect([gate.verdict, compare(...runs).verdict]).toEqual([verdict, verdict]);
     const { ratio, low, high } = comparedFigures(

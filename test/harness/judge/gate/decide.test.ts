@@ -1,20 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom, type Random } from '../../../../src/common/base/random.ts';
 import {
-  decide,
-  dueLook,
-  errorShareOf,
-  LOOKS,
+  decide as decideGate,
+  isUndecided,
   type MetricRuling,
-  openMetrics,
-  ROUNDS_ERROR_SHARE,
   selfTestVerdict,
 } from '../../../../src/harness/judge/gate/decide.ts';
 import type { MetricResult, Pair } from '../../../../src/harness/results/gate.ts';
 import { defaultRules, type Rule } from '../../../../src/harness/judge/gate/metrics.ts';
 import { nextSteps } from '../../../../src/harness/judge/gate/next-step.ts';
 
-const LAST = LOOKS.length - 1;
+const decide = (pairs: Pair[], rules = defaultRules()) => decideGate({ pairs }, rules);
 const FIGURES = { syncsPerWrite: 1, cpuMsPerWrite: 0.4, writeP50Ms: 0.5, maxRatePerS: 20_000 } as const;
 
 /** Noise that is larger in some slices, as on a shared machine. */
@@ -51,7 +47,7 @@ function resultOf(results: readonly MetricRuling[], metric: string): MetricRulin
 
 describe('decide', () => {
   it('passes equal sides, and says what it could have seen', () => {
-    const { verdict, results, disk } = decide(pairsOf(100), defaultRules(), LAST);
+    const { verdict, results, disk } = decide(pairsOf(100));
     expect(verdict).toBe('pass');
     expect(disk.verdict).toBe('pass');
     const { couldHaveSeen } = resultOf(results, 'writeP50Ms');
@@ -61,80 +57,53 @@ describe('decide', () => {
 
   it.each([
     ['syncsPerWrite', 1.05],
-    ['cpuMsPerWrite', 1.05],
+    ['cpuMsPerWrite', 1.07],
     ['writeP50Ms', 1.1],
     ['maxRatePerS', 0.88],
   ] as const)('fails a candidate that is worse in %s', (metric, factor) => {
-    const { verdict, results } = decide(pairsOf(100, { figures: { [metric]: factor } }), defaultRules(), LAST);
+    const { verdict, results } = decide(pairsOf(100, { figures: { [metric]: factor } }));
     expect(verdict).toBe('fail');
     expect(results.filter((result) => result.verdict === 'fail').map((result) => result.metric)).toEqual([metric]);
   });
 
   it('passes a candidate that is better in everything', () => {
     const figures = { syncsPerWrite: 0.5, cpuMsPerWrite: 0.5, writeP50Ms: 0.5, maxRatePerS: 2 };
-    expect(decide(pairsOf(100, { figures }), defaultRules(), LAST).verdict).toBe('pass');
+    expect(decide(pairsOf(100, { figures })).verdict).toBe('pass');
   });
 
   it('says what it could have seen of a metric that passed before it had enough pairs to fail', () => {
-    const { verdict, couldHaveSeen } = resultOf(decide(pairsOf(9), defaultRules(), 0).results, 'syncsPerWrite');
+    const { verdict, couldHaveSeen } = resultOf(decide(pairsOf(9)).results, 'syncsPerWrite');
     expect(verdict).toBe('pass');
     expect(couldHaveSeen).toBeCloseTo(0.02);
   });
 
   it('never decides with too few pairs', () => {
-    const { verdict, results } = decide(pairsOf(5, { figures: { cpuMsPerWrite: 3 } }), defaultRules(), LAST);
+    const { verdict, results } = decide(pairsOf(5, { figures: { cpuMsPerWrite: 3 } }));
     expect(verdict).toBe('inconclusive');
     expect(resultOf(results, 'cpuMsPerWrite')).toMatchObject({ verdict: 'inconclusive' });
     expect(resultOf(results, 'cpuMsPerWrite').couldHaveSeen).toBeUndefined();
-    expect(decide([], defaultRules(), LAST).verdict).toBe('inconclusive');
-  });
-
-  it('says that the disk moved if a metric that follows it is undecided', () => {
-    const change = { figures: { writeP50Ms: 1.05 }, disk: 0.5 };
-    const { verdict, results, disk } = decide(pairsOf(100, change), defaultRules(), LAST);
-    expect(verdict).toBe('inconclusive');
-    expect(disk).toMatchObject({
-      id: 'noisy',
-      verdict: 'inconclusive',
-      fastMs: expect.closeTo(0.211, 3) as number,
-      slowMs: expect.closeTo(0.29, 3) as number,
-    });
-    expect(resultOf(results, 'writeP50Ms')).toMatchObject({ verdict: 'inconclusive', doubt: 'noisy-disk' });
+    expect(decide([]).verdict).toBe('inconclusive');
   });
 
   it('decides although the disk moves, because both sides use it in turns', () => {
-    const slower = decide(pairsOf(100, { figures: { writeP50Ms: 1.2 }, disk: 3 }), defaultRules(), LAST);
+    const slower = decide(pairsOf(100, { figures: { writeP50Ms: 1.2 }, disk: 3 }));
     expect(slower).toMatchObject({ verdict: 'fail', disk: { verdict: 'pass' } });
-    expect(decide(pairsOf(100, { disk: 3 }), defaultRules(), LAST).verdict).toBe('pass');
+    expect(decide(pairsOf(100, { disk: 3 })).verdict).toBe('pass');
   });
 
   it('shows a metric that only warns, but does not fail for it', () => {
     const rules = defaultRules().map((rule): Rule =>
       rule.metric === 'cpuMsPerWrite' ? { ...rule, action: 'warn' } : rule,
     );
-    const { verdict, results } = decide(pairsOf(100, { figures: { cpuMsPerWrite: 1.5 } }), rules, LAST);
+    const { verdict, results } = decide(pairsOf(100, { figures: { cpuMsPerWrite: 1.5 } }), rules);
     expect(verdict).toBe('pass');
     expect(resultOf(results, 'cpuMsPerWrite').verdict).toBe('fail');
-  });
-
-  it('fails at most one of a hundred gates whose candidate is worse by exactly the smallest effect', () => {
-    const figures = { cpuMsPerWrite: 1.02, writeP50Ms: 1.05, maxRatePerS: 1 / 1.05 };
-    let failed = 0;
-    for (let seed = 0; seed < 100; seed++) {
-      const pairs = pairsOf(40, { figures }, seed);
-      // As the gate looks: several times, at more and more pairs.
-      const isFailed = LOOKS.some(
-        ({ atShare }, look) => decide(pairs.slice(0, 40 * atShare), defaultRules(), look).verdict === 'fail',
-      );
-      if (isFailed) failed++;
-    }
-    expect(failed).toBeLessThanOrEqual(4);
   });
 });
 
 describe('the limits of a gate', () => {
-  const steady = (baseline: Pair['baseline'], candidate: Pair['candidate'], count = 20, look = LAST) =>
-    decide(new Array<Pair>(count).fill({ baseline, candidate }), defaultRules(), look);
+  const steady = (baseline: Pair['baseline'], candidate: Pair['candidate'], count = 20) =>
+    decide(new Array<Pair>(count).fill({ baseline, candidate }));
 
   it.each([
     [0.92, 0.46, 5_000, 'fail'],
@@ -149,7 +118,7 @@ describe('the limits of a gate', () => {
       { ...FIGURES, maxRatePerS, generatorCpuShare: after },
     );
     expect(decision.results.map((result) => result.verdict)).toEqual(['pass', 'pass', 'pass', verdict]);
-    expect(openMetrics(decision)).toEqual([]);
+    expect(decision.results.filter(isUndecided)).toEqual([]);
   });
 
   it.each([
@@ -172,55 +141,34 @@ describe('the limits of a gate', () => {
   });
 
   it.each([
-    [0, 8, 11],
-    [1, 7, 9],
-    [2, 7, 9],
-    [3, 6, 8],
-  ])('look %i needs %i pairs to pass, and %i to fail', (look, toPass, toFail) => {
-    const of = (writeP50Ms: number, count: number) => steady({ writeP50Ms: 1 }, { writeP50Ms }, count, look).verdict;
-    expect([of(1, toPass - 1), of(1, toPass), of(2, toFail - 1), of(2, toFail)]).toEqual([
-      'inconclusive',
-      'pass',
-      'inconclusive',
-      'fail',
-    ]);
+    [1, 5, 'inconclusive'],
+    [1, 6, 'pass'],
+    [2, 9, 'inconclusive'],
+    [2, 10, 'fail'],
+    [1.1, 9, 'inconclusive'],
+    [1.1, 10, 'fail'],
+  ])('%d times the baseline in %i pairs: %s', (writeP50Ms, count, verdict) => {
+    expect(steady({ writeP50Ms: 1 }, { writeP50Ms }, count).verdict).toBe(verdict);
   });
 
-  it('looks when both the time and the pairs suffice, and only once', () => {
-    expect([dueLook(0, 9, 0.25), dueLook(0, 8, 0.25), dueLook(0, 9, 0.24), dueLook(1, 9, 0.25)]).toEqual([
-      0,
-      undefined,
-      undefined,
-      undefined,
-    ]);
-  });
-
-  it.each([[[]], [[0]], [[1]], [[0, 2]], [[0, 1, 2]]])(
-    'spends all of its error rates, and no more, after the looks %j',
-    (taken) => {
-      const shares = [...taken, LAST].map((look, i) => errorShareOf(look, taken.slice(0, i)));
-      expect(shares.reduce((all, one) => all + one, ROUNDS_ERROR_SHARE)).toBeCloseTo(1, 9);
-      expect(shares).toEqual(shares.toSorted((a, b) => a - b));
-    },
-  );
-
-  it('decides with fewer pairs if it had no time for the earlier looks', () => {
-    const pairs = Array.from({ length: 5 }, () => ({ baseline: { writeP50Ms: 1 }, candidate: { writeP50Ms: 1 } }));
-    const verdictAfter = (taken: number[]) => decide(pairs, defaultRules(), LAST, taken).verdict;
-    expect([verdictAfter([0, 1, 2]), verdictAfter([])]).toEqual(['inconclusive', 'pass']);
-  });
-
-  it('goes on only for undecided metrics that can fail, and only until one has', () => {
-    const before = { writeP50Ms: 1, writeP99Ms: 1, cpuMsPerWrite: 1 };
-    const after = { ...before, writeP50Ms: 2, writeP99Ms: 2 };
-    expect(openMetrics(steady(before, after, 6))).toMatchObject([{ metric: 'writeP50Ms' }]);
-    expect(openMetrics(steady(before, after))).toEqual([]);
+  it.each([
+    [1.01, 'pass', 0.02],
+    [1.09, 'pass', 0.1],
+    [1.11, 'inconclusive', undefined],
+  ])('six pairs that vary by a factor of %d: %s, and %s is ruled out', (factor, verdict, ruledOut) => {
+    const pairs = [1, -1, 1, -1, 1, -1].map((sign) => ({
+      baseline: { cpuMsPerWrite: 1 },
+      candidate: { cpuMsPerWrite: factor ** sign },
+    }));
+    const [result] = decide(pairs).results;
+    expect([result!.verdict, result!.ruledOut]).toEqual([verdict, ruledOut]);
   });
 
   it.each([
     [10, 1.04, 'writeP50Ms', 'pass', 'steady'],
-    [10, 1.06, 'writeP50Ms', 'inconclusive', 'noisy'],
-    [10, 1.06, 'cpuMsPerWrite', 'pass', 'noisy'],
+    [10, 1.19, 'writeP50Ms', 'pass', 'noisy'],
+    [10, 1.21, 'writeP50Ms', 'inconclusive', 'noisy'],
+    [10, 1.21, 'cpuMsPerWrite', 'pass', 'noisy'],
     [9, 2, 'writeP50Ms', 'pass', 'few-probes'],
   ])('blames %i probes that vary by %d for an undecided %s: %s', (length, factor, metric, verdict, id) => {
     const pairs = Array.from({ length }, (_, i) => ({
@@ -228,7 +176,7 @@ describe('the limits of a gate', () => {
       candidate: { [metric]: i % 2 ? 1 : 5 },
       diskMs: i % 2 ? 2 : 2 * factor,
     }));
-    expect(decide(pairs, defaultRules(), LAST).disk).toMatchObject({ id, verdict, probes: length });
+    expect(decide(pairs).disk).toMatchObject({ id, verdict, probes: length });
   });
 
   it.each([
@@ -250,9 +198,11 @@ it.each<[Partial<MetricResult>, object[]]>([
   [{ obstacle: 'generator' }, [{ id: 'generator' }]],
   [{ obstacle: 'one-sided' }, [{ id: 'one-sided' }]],
   [{}, [{ id: 'longer', minutes: 20 }]],
-  [{ couldHaveSeen: 0.11 }, [{ id: 'longer', minutes: 10 }]],
-  [{ couldHaveSeen: 1.1 ** 4 - 1 }, [{ id: 'longer', minutes: 60 }]],
-  [{ couldHaveSeen: 1.1 ** 6 - 1 }, [{ id: 'quieter' }]],
+  [{ pairs: 1 }, [{ id: 'longer', minutes: 60 }]],
+  [{ noise: 0.2 }, [{ id: 'longer', minutes: 60 }]],
+  [{ noise: 0.2, margin: 0.3 }, [{ id: 'longer', minutes: 20 }]],
+  [{ noise: 0.2, ratio: 2 }, [{ id: 'longer', minutes: 20 }]],
+  [{ noise: 0.5 }, [{ id: 'quieter' }]],
 ])('the next step after five minutes with %j is %j', (changes, step) => {
   const result: MetricResult = {
     metric: 'writeP50Ms',

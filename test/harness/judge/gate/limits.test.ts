@@ -1,12 +1,11 @@
 /** Limits of a gate and of a history that no whole scenario comes close to. */
 import { expect, it } from 'vitest';
 import { compareStored } from '../../../../src/harness/judge/gate/compare.ts';
-import { decide, LOOKS } from '../../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, knownMetric } from '../../../../src/harness/judge/gate/metrics.ts';
 import { compareWithHistory } from '../../../../src/harness/judge/gate/newest.ts';
 import { CPU, type RunFigure } from '../../../../src/harness/judge/gate/run-figures.ts';
 import { spreadVerdicts } from '../../../../src/harness/judge/gate/spread.ts';
-import { ERROR_RATES, judgeMetrics } from '../../../../src/harness/judge/gate/worse.ts';
+import { judgeMetric } from '../../../../src/harness/judge/gate/worse.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { CLEAN_AUDIT } from '../../../support/run-builder.ts';
 import { type Change, errors, night, RUN, same, server, total } from './runs.ts';
@@ -29,25 +28,16 @@ it('measures a failover only if asked to', () => {
   expect(defaultRules(['failoverMs', 'memoryBytes'])).toMatchObject([{ metric: 'memoryBytes' }]);
 });
 
-it('takes nothing from the error rate for a metric that only warns', () => {
-  const pairs = Array.from({ length: 8 }, () => ({ baseline: { a: 1, b: 1 }, candidate: { a: 2, b: 1 } }));
-  const verdictWith = (action: 'fail' | 'warn') => {
-    const rules = [
-      { metric: 'a', smallestEffect: 0.05, action: 'fail' },
-      { metric: 'b', smallestEffect: 0.05, action },
-    ] as const;
-    return decide(pairs, rules, LOOKS.length - 1).verdict;
-  };
-  expect([verdictWith('warn'), verdictWith('fail')]).toEqual(['fail', 'inconclusive']);
-});
-
 it.each([
   { baseline: undefined, candidate: 100 },
   { baseline: 100, candidate: undefined },
 ])('counts %j against a pass, but not for a fail', (lacking) => {
   const verdictWith = (candidate: number) => {
     const pairs = [...DAYS.map(() => ({ baseline: 100, candidate })), lacking];
-    return judgeMetrics([{ name: 'a', better: 'lower', smallestEffect: 0.05, pairs }], ERROR_RATES)[0]!.verdict;
+    return judgeMetric(
+      { name: 'a', better: 'lower', smallestEffect: 0.05, margin: 0.05, pairs },
+      { fail: 0.01, pass: 0.05 },
+    );
   };
   expect([verdictWith(100), verdictWith(200)]).toEqual(['inconclusive', 'inconclusive']);
 });

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { failedMetrics, gateVerdict, LOOKS, ROUNDS_ERROR_SHARE } from '../../../../src/harness/judge/gate/decide.ts';
+import { decide } from '../../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, STAGE_METRICS } from '../../../../src/harness/judge/gate/metrics.ts';
 import { nextSteps } from '../../../../src/harness/judge/gate/next-step.ts';
-import { budgetOfRoundsS, decideRounds, roundsIn } from '../../../../src/harness/judge/gate/rounds.ts';
+import { failedMetrics } from '../../../../src/harness/judge/gate/ranking.ts';
+import { budgetOfRoundsS, roundsIn } from '../../../../src/harness/judge/gate/rounds.ts';
 import type { Pair } from '../../../../src/harness/results/gate.ts';
-import { sum } from '../../../../src/harness/results/stats/index.ts';
 
 const RULES = defaultRules(Object.keys(STAGE_METRICS));
 const EQUAL = Object.fromEntries(RULES.map(({ metric }) => [metric, 1]));
@@ -18,7 +18,7 @@ function rounds(count: number, worse: number, better = 0, stalledMs = 1_000): Pa
   }));
 }
 
-const verdictOf = (all: readonly Pair[]) => gateVerdict(decideRounds(all, RULES));
+const verdictOf = (all: readonly Pair[]) => decide({ rounds: all }, RULES).verdict;
 
 it.each([
   [2, 0, 0, 'inconclusive'],
@@ -26,14 +26,14 @@ it.each([
   [3, 0, 0, 'pass'],
   [3, 0, 3, 'pass'],
   [3, 1, 0, 'inconclusive'],
-  [3, 1, 1, 'pass'],
+  [3, 1, 1, 'inconclusive'],
   [3, 2, 1, 'inconclusive'],
   [3, 3, 0, 'fail'],
   [6, 1, 0, 'pass'],
   [6, 3, 0, 'inconclusive'],
   [6, 3, 3, 'inconclusive'],
-  [6, 4, 0, 'fail'],
-  [12, 5, 0, 'fail'],
+  [6, 5, 0, 'fail'],
+  [12, 6, 0, 'fail'],
   [12, 5, 4, 'pass'],
 ])('%i rounds, of which %i are worse and %i better: %s', (count, worse, better, verdict) => {
   expect(verdictOf(rounds(count, worse, better))).toBe(verdict);
@@ -51,12 +51,20 @@ it('does not pass what the candidate measured in no round, or in only some', () 
   expect([1, 3].map((count) => verdictOf(without(count)))).toEqual(['inconclusive', 'inconclusive']);
 });
 
-it('shares the rate of false alarms with the pairs', () => {
-  expect(ROUNDS_ERROR_SHARE + sum(LOOKS, ({ errorShare }) => errorShare)).toBeCloseTo(1, 9);
+it.each([
+  [0, 1_000_000, 'fail'],
+  [1, 1.1, 'pass'],
+])('memory that stays, from %d to %d bytes per write: %s', (before, after, verdict) => {
+  const round = { baseline: { keptBytesPerWrite: before }, candidate: { keptBytesPerWrite: after } };
+  expect(verdictOf([round, round, round])).toBe(verdict);
 });
 
 it('asks for the time of twice as many rounds, and gets them', () => {
-  const results = decideRounds(rounds(3, 1), RULES).map((one) => ({ ...one, text: '', profile: 'gate/cluster' }));
+  const results = decide({ rounds: rounds(3, 1) }, RULES).results.map((one) => ({
+    ...one,
+    text: '',
+    profile: 'gate/cluster',
+  }));
   expect(nextSteps({ verdict: 'inconclusive', durationS: 480, results })).toEqual([
     { id: 'longer', minutes: 12, profile: 'gate/cluster' },
   ]);
@@ -79,7 +87,7 @@ describe('the recorded rounds of real etcds', () => {
   });
 
   it.each(planted)('name $metric first for $fault, and nothing for its repair', ({ metric, rounds: recorded }) => {
-    expect(failedMetrics(decideRounds(recorded, RULES))[0]?.metric).toBe(metric);
+    expect(failedMetrics(decide({ rounds: recorded }, RULES).results)[0]?.metric).toBe(metric);
     expect(verdictOf(swapped(recorded))).not.toBe('fail');
   });
 });

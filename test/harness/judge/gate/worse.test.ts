@@ -1,16 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/common/base/random.ts';
-import { ERROR_RATES, judgeMetrics, type PairedMetric } from '../../../../src/harness/judge/gate/worse.ts';
+import { judgeMetric, outliers, type PairedMetric } from '../../../../src/harness/judge/gate/worse.ts';
 import { holmAdjusted, ratioOf, type PairedFigure } from '../../../../src/harness/results/stats/index.ts';
 
 const metric = (pairs: PairedFigure[], better: PairedMetric['better'] = 'lower'): PairedMetric => ({
   name: 'a',
   better,
   smallestEffect: 0.05,
+  margin: 0.05,
   pairs,
 });
-const verdictsOf = (...metrics: PairedMetric[]) => judgeMetrics(metrics, ERROR_RATES).map(({ verdict }) => verdict);
+const verdictsOf = (...metrics: PairedMetric[]) => metrics.map((one) => judgeMetric(one, { fail: 0.01, pass: 0.05 }));
 
 /** Pairs that share a wandering machine mood and differ by `ratio` with a few percent of noise each. */
 function slices(seed: number, count: number, ratio: number, noise = 0.03): PairedFigure[] {
@@ -65,7 +66,7 @@ describe('a paired comparison', () => {
 
   it('gives ratio 1 and no noise for identical slices', () => {
     const same = Array.from({ length: 6 }, () => ({ candidate: 3, baseline: 3 }));
-    expect(ratioOf(same)).toEqual({ ratio: 1, interval: [1, 1], error: 0 });
+    expect(ratioOf(same)).toEqual({ ratio: 1, interval: [1, 1], noise: 0 });
     expect(verdictsOf(metric(same))).toEqual(['pass']);
   });
 });
@@ -105,31 +106,24 @@ describe('the limits', () => {
     expect(verdictsOf(metric(times(count, candidate)))).toEqual([verdict]);
   });
 
-  it('ask for one more pair to fail one of two metrics', () => {
-    expect(verdictsOf(metric(times(7, 200)), metric(times(7, 100)))).toEqual(['inconclusive', 'pass']);
-    expect(verdictsOf(metric(times(8, 200)), metric(times(8, 100)))).toEqual(['fail', 'pass']);
-  });
-
   it.each([
     [1, 'pass'],
     [10, 'inconclusive'],
   ])('count %i pairs without the candidate against a pass: %s', (count, verdict) => {
-    expect(verdictsOf(metric([...times(15, 100), ...times(count, undefined)]))).toEqual([verdict]);
+    expect(verdictsOf(metric([...times(45, 100), ...times(count, undefined)]))).toEqual([verdict]);
   });
 
   it.each([
-    [24, 1, 0, 'pass'],
+    [24, 1, 0, 'inconclusive'],
     [24, 3, 0, 'inconclusive'],
-    [24, 3, 2, 'pass'],
-    [50, 8, 0, 'inconclusive'],
+    [24, 3, 2, 'inconclusive'],
+    [50, 5, 0, 'inconclusive'],
     [50, 9, 0, 'fail'],
-    [200, 3, 0, 'pass'],
+    [200, 1, 0, 'pass'],
   ])('of %i pairs, %i ten times slower and %i ten times faster: %s', (count, slower, faster, verdict) => {
     const pairs = [...times(count - slower - faster, 100), ...times(slower, 1_000), ...times(faster, 10)];
-    const [judged] = judgeMetrics([metric(pairs)], ERROR_RATES);
-    expect(judged).toEqual(
-      verdict === 'pass' ? { verdict } : { verdict, worseIn: slower, worstRatio: expect.closeTo(10) as number },
-    );
+    expect(verdictsOf(metric(pairs))).toEqual([verdict]);
+    expect(outliers(metric(pairs))).toEqual({ worseIn: slower, worstRatio: expect.closeTo(10) as number });
   });
 
   it('count a rate that collapses in some pairs', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decide, LOOKS } from '../../../../src/harness/judge/gate/decide.ts';
+import { decide } from '../../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../../src/harness/judge/gate/metrics.ts';
 import type { NextStep } from '../../../../src/harness/judge/gate/next-step.ts';
 import { nextStepText, wordedDecision } from '../../../../src/harness/report/wording/gate.ts';
@@ -10,13 +10,13 @@ function undecided(length: number) {
     candidate: { writeP50Ms: i % 2 ? 1 : 5 },
     diskMs: i % 2 ? 2 : 3,
   }));
-  return wordedDecision(decide(pairs, defaultRules(), LOOKS.length - 1));
+  return wordedDecision(decide({ pairs }, defaultRules()), length);
 }
 
-it('blames a noisy disk in the metric that it leaves undecided, and stores no codes', () => {
+it('names the noise of an undecided metric and of the disk, and stores no codes', () => {
   const { results, disk } = undecided(10);
   expect(disk).toEqual({ verdict: 'inconclusive', moved: 0.5, text: 'The disk was noisy: a sync took 2 ms to 3 ms.' });
-  expect(results[0]!.text).toMatch(/, inconclusive\. The disk was noisy: a sync took 2 ms to 3 ms\.$/);
+  expect(results[0]!.text).toMatch(/, undecided after 10 pairs that vary by 84.8%\.$/);
   expect(Object.keys(results[0]!).filter((key) => key === 'id' || key === 'doubt')).toEqual([]);
   expect(undecided(9).disk.text).toMatch(/^9 disk probes are too few/);
 });

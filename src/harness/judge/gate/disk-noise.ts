@@ -1,0 +1,28 @@
+/** Whether the disk kept its speed during a gate. */
+import type { Pair } from '../../results/gate.ts';
+import { ascending, interpolatedQuantile } from '../../results/stats/index.ts';
+import type { Ruling } from '../ruling.ts';
+import { metricOf, type Rule } from './metrics.ts';
+
+/** `moved` is 0.3 if the slow probes took 30 % longer than the fast ones. */
+export type DiskRuling =
+  | Ruling<'unprobed', { moved?: undefined }>
+  | Ruling<'few-probes' | 'steady' | 'noisy', { probes: number; fastMs: number; slowMs: number; moved?: number }>;
+
+/** With fewer probes, the slowest and the fastest tenth are single probes. */
+const LEAST_PROBES = 10;
+
+/**
+ * Tells how much the disk moved. The sides take turns of a tenth of a second, so that a disk that moves affects both alike. It
+ * cannot make the candidate look worse, but it makes the noise larger.
+ */
+export function diskSteadiness(pairs: readonly Pair[], rules: readonly Rule[]): DiskRuling {
+  const probesMs = ascending(pairs.flatMap(({ diskMs }) => diskMs ?? []));
+  const probes = probesMs.length;
+  if (probes === 0) return { id: 'unprobed' };
+  const [fastMs, slowMs] = [interpolatedQuantile(probesMs, 0.1), interpolatedQuantile(probesMs, 0.9)];
+  if (probes < LEAST_PROBES) return { id: 'few-probes', probes, fastMs, slowMs };
+  const moved = slowMs / fastMs - 1;
+  const isSteady = rules.every((rule) => !metricOf(rule.metric).followsDisk || moved <= rule.smallestEffect);
+  return { id: isSteady ? 'steady' : 'noisy', probes, fastMs, slowMs, moved };
+}

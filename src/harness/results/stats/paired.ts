@@ -1,0 +1,83 @@
+/**
+ * Fisher's randomization test for pairs, and the interval that belongs to it.
+ *
+ * It assumes only that noise is as likely to favour one side of a pair as the other, which the random order within each pair
+ * ensures. Unlike a test of ranks it weighs how large each difference is, so a small hiccup cancels no long stall.
+ *
+ * Sources: Fisher, "The Design of Experiments" (1935), ch. 3. For the interval: Hartigan, "Using Subsample Values as Typical Values" (1969).
+ */
+import { seededRandom } from '../../../common/base/random.ts';
+import { ascending } from './quantile.ts';
+import { sum } from './sum.ts';
+
+/** Up to this many pairs, all subsets are tried. Of more pairs, equally many subsets are drawn, always the same ones. */
+const MAX_EXACT_PAIRS = 12;
+
+/** For each pair, the subsets that hold it. The first subset is empty. */
+const memberships: Uint8Array[] = [];
+
+function membership(pair: number): Uint8Array {
+  const random = seededRandom(pair);
+  const holdsPair = (subset: number): number => {
+    if (pair < MAX_EXACT_PAIRS) return (subset >> pair) & 1;
+    return subset === 0 ? 0 : random.below(2);
+  };
+  memberships[pair] ??= Uint8Array.from({ length: 2 ** MAX_EXACT_PAIRS }, (_, subset) => holdsPair(subset));
+  return memberships[pair];
+}
+
+function subsetSums(values: readonly number[]): Float64Array {
+  const sums = new Float64Array(2 ** Math.min(values.length, MAX_EXACT_PAIRS));
+  for (const [pair, value] of values.entries()) {
+    const isMember = membership(pair);
+    for (let subset = 0; subset < sums.length; subset++) sums[subset]! += isMember[subset]! * value;
+  }
+  return sums;
+}
+
+/**
+ * The p-value for "the differences are above zero": how often random signs give at least their sum. Flipping the signs of a subset
+ * does that if its own sum is not positive. So n pairs give at best 2^-n, and a larger difference never gives a larger p-value.
+ */
+export function pAboveZero(differences: readonly number[]): number {
+  const sums = subsetSums(differences);
+  let asLarge = 0;
+  for (const one of sums) if (one <= 0) asLarge++;
+  return asLarge / sums.length;
+}
+
+/** One figure of both sides, measured one after the other. Absent where a side did not measure it. */
+export interface PairedFigure {
+  readonly baseline: number | undefined;
+  readonly candidate: number | undefined;
+}
+
+/** ln(candidate / baseline) of the pairs with two positive numbers. What slowed down both sides of a pair cancels out. */
+export function logRatios(pairs: readonly PairedFigure[]): number[] {
+  return pairs.flatMap(({ baseline = 0, candidate = 0 }) =>
+    baseline > 0 && candidate > 0 ? [Math.log(candidate / baseline)] : [],
+  );
+}
+
+export interface Ratio {
+  readonly ratio: number;
+  readonly interval: readonly [low: number, high: number];
+  /** The standard deviation of ln(ratio) from pair to pair; 0 for a single pair. */
+  readonly noise: number;
+}
+
+/** On each side of the 95 % interval. */
+export const INTERVAL_TAIL = 0.025;
+
+/** The geometric mean of candidate / baseline. Needs one pair of positive numbers. Below six pairs, the interval is only their range. */
+export function ratioOf(pairs: readonly PairedFigure[]): Ratio {
+  const logs = logRatios(pairs);
+  const mean = sum(logs) / logs.length;
+  const variance = sum(logs, (log) => (log - mean) ** 2) / Math.max(1, logs.length - 1);
+  const sizes = subsetSums(logs.map(() => 1));
+  const subsetMeans = subsetSums(logs).map((one, subset) => one / sizes[subset]!);
+  const sorted = ascending(subsetMeans.subarray(1));
+  const rank = Math.max(1, Math.floor(INTERVAL_TAIL * sizes.length));
+  const interval = [Math.exp(sorted[rank - 1]!), Math.exp(sorted.at(-rank)!)] as const;
+  return { ratio: Math.exp(mean), interval, noise: Math.sqrt(variance) };
+}

@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+import { defaultRules } from '../../../../src/harness/judge/gate/metrics.ts';
+import { nextPair } from '../../../../src/harness/judge/gate/next-pair.ts';
+
+/** The CPU time has these ratios in turn. Reads are equal, and measured only in the first pairs. */
+function pairsOf(length: number, ratios: number[], readPairs = length) {
+  return Array.from({ length }, (_, i) => {
+    const reads = i < readPairs ? { readP50Ms: 1 } : {};
+    return {
+      baseline: { cpuMsPerWrite: 1, ...reads },
+      candidate: { cpuMsPerWrite: ratios[i % ratios.length], ...reads },
+    };
+  });
+}
+
+const CPU = ['cpuMsPerWrite'];
+const ALL = [...CPU, 'readP50Ms'];
+
+it.each([
+  ['screens everything', pairsOf(1, [1.3]), 0.1, ALL],
+  ['then runs only the suspect', pairsOf(2, [1.3]), 0.1, CPU],
+  ['does not count the screening for a fail', pairsOf(9, [1.3], 2), 0.1, CPU],
+  ['ends with a fail', pairsOf(10, [1.3], 2), 0.1, undefined],
+  ['drops a suspect that new pairs clear', pairsOf(3, [1.03, 1.03, 0.97], 2), 0.1, ALL],
+  ['lets no lasting suspect starve the others', pairsOf(18, [1.08, 0.99], 2), 0.1, ALL],
+  ['keeps to a suspect whose margin is ruled out', pairsOf(18, [1.08, 0.99]), 0.9, CPU],
+  ['ends when all limits are ruled out', pairsOf(6, [1]), 0.1, undefined],
+  ['tries for the narrow limit in the first half', pairsOf(6, [1.05, 0.95]), 0.5, CPU],
+  ['is content with the margin after that', pairsOf(6, [1.05, 0.95]), 0.51, undefined],
+  ['uses its reserve on a noisy machine', pairsOf(6, [1.2, 0.8]), 1, CPU],
+  ['ends when the time is up', pairsOf(6, [1.2, 0.8]), 1.01, undefined],
+])('a gate %s', (_, pairs, timeShare, metrics) => {
+  expect(nextPair(pairs, defaultRules(), timeShare)?.metrics).toEqual(metrics);
+});

@@ -1,0 +1,147 @@
+/** What must hold for every gate, whatever it has measured. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { bisectCodeOf } from '../../../src/harness/cli/bisect.ts';
+import { exitCodeOf } from '../../../src/harness/cli/command.ts';
+import { decide } from '../../../src/harness/judge/gate/decide.ts';
+import { defaultRules, metricOf } from '../../../src/harness/judge/gate/metrics.ts';
+import { answered } from '../../../src/harness/report/answer.ts';
+import { render } from '../../../src/harness/report/index.ts';
+import { wordedDecision } from '../../../src/harness/report/wording/gate.ts';
+import type { GateDocument, Pair } from '../../../src/harness/results/gate.ts';
+import { VERDICTS } from '../../../src/harness/results/run/index.ts';
+import { buildRun } from '../../support/run-builder.ts';
+
+const RULES = defaultRules();
+const STAGES = {
+  pairs: {
+    metrics: ['syncsPerWrite', 'cpuMsPerWrite', 'maxRatePerS', 'keysOnlyP50Ms', 'walFsyncP99Ms'],
+    counts: [2, 6, 10, 14],
+  },
+  rounds: { metrics: ['replicatedWriteP50Ms', 'stalledMsPerMin', 'followerLagMs'], counts: [2, 3, 4, 6] },
+};
+type Stage = keyof typeof STAGES;
+
+const between = (min: number, max: number) =>
+  fc.integer({ min: 100 * min, max: 100 * max }).map((percent) => percent / 100);
+
+function worsened(pair: Pair, metric: string, factor: number): Pair {
+  const change = metricOf(metric).better === 'lower' ? factor : 1 / factor;
+  return { ...pair, candidate: { ...pair.candidate, [metric]: pair.candidate[metric]! * change } };
+}
+
+/** Noisy sides, with up to two regressions. */
+function measurements(stage: Stage): fc.Arbitrary<Pair[]> {
+  const { metrics, counts } = STAGES[stage];
+  const side = fc.record(Object.fromEntries(metrics.map((metric) => [metric, between(100, 103)])));
+  const pair = fc.record({ baseline: side, candidate: side });
+  const equal = fc.constantFrom(...counts).chain((length) => fc.array(pair, { minLength: length, maxLength: length }));
+  const regressions = fc.array(fc.tuple(fc.constantFrom(...metrics), fc.constantFrom(1.03, 1.08, 1.3, 2, 9)), {
+    maxLength: 2,
+  });
+  return fc
+    .tuple(equal, regressions)
+    .map(([all, changes]) =>
+      all.map((one) => changes.reduce<Pair>((changed, change) => worsened(changed, ...change), one)),
+    );
+}
+
+const gates = fc
+  .constantFrom<Stage>('pairs', 'rounds')
+  .chain((stage) =>
+    fc.record({
+      stage: fc.constant(stage),
+      measured: measurements(stage),
+      metric: fc.constantFrom(...STAGES[stage].metrics),
+    }),
+  );
+const verdictOf = (stage: Stage, measured: Pair[], rules = RULES) => decide({ [stage]: measured }, rules).verdict;
+
+it('has cases of all three verdicts in both stages', () => {
+  const seen = fc
+    .sample(gates, { seed: 1, numRuns: 60 })
+    .map(({ stage, measured }) => stage + verdictOf(stage, measured));
+  expect(new Set(seen).size).toBe(6);
+});
+
+it('never passes if a stage did not run', () => {
+  fc.assert(
+    fc.property(gates, ({ stage, measured }) => {
+      const expected = verdictOf(stage, measured) === 'fail' ? 'fail' : 'inconclusive';
+      expect(decide({ pairs: [], rounds: [], [stage]: measured }, RULES).verdict).toBe(expected);
+    }),
+  );
+});
+
+it('never gives a larger regression a better verdict, even if only some pairs have it', () => {
+  const factors = fc.array(fc.constantFrom(1, 1.05, 2, 1_000), { minLength: 1 });
+  fc.assert(
+    fc.property(gates, factors, ({ stage, measured, metric }, some) => {
+      const worse = measured.map((pair, i) => worsened(pair, metric, some[i % some.length]!));
+      expect(VERDICTS.indexOf(verdictOf(stage, worse))).toBeLessThanOrEqual(
+        VERDICTS.indexOf(verdictOf(stage, measured)),
+      );
+    }),
+  );
+});
+
+it('lets no hiccup of the baseline cancel a large stall', () => {
+  const round = (before: number, after: number) => ({
+    baseline: { stalledMsPerMin: before },
+    candidate: { stalledMsPerMin: after },
+  });
+  fc.assert(
+    fc.property(
+      between(10_000, 60_000),
+      between(0, 1_000),
+      fc.integer({ min: 1, max: 6 }),
+      (stallMs, hiccupMs, length) => {
+        const quiet = Array.from({ length }, () => round(0, 0));
+        expect(verdictOf('rounds', [round(0, stallMs), round(hiccupMs, 0), ...quiet])).not.toBe('pass');
+      },
+    ),
+  );
+});
+
+it('still fails with any number of further metrics', () => {
+  fc.assert(
+    fc.property(gates, fc.nat(40), ({ stage, measured }, length) => {
+      fc.pre(verdictOf(stage, measured) === 'fail');
+      const more = Object.fromEntries(Array.from({ length }, (_, i) => [`metric${i}`, 1]));
+      const wider = measured.map((pair) => ({
+        baseline: { ...pair.baseline, ...more },
+        candidate: { ...pair.candidate, ...more },
+      }));
+      expect(verdictOf(stage, wider, [...RULES, ...defaultRules(Object.keys(more))])).toBe('fail');
+    }),
+    { numRuns: 20 },
+  );
+});
+
+it('names the same metric in its headline, its reason, its chart and its exit code', async () => {
+  const { environment, startedAt } = buildRun({ durationS: 1 });
+  const side = { target: 'etcd' };
+  const about = {
+    schemaVersion: 1,
+    kind: 'gate',
+    baseline: side,
+    candidate: side,
+    durationS: 60,
+    partial: false,
+    command: '',
+  } as const;
+  const stall = { baseline: { stalledMsPerMin: 0 }, candidate: { stalledMsPerMin: 900 } };
+  await fc.assert(
+    fc.asyncProperty(gates, async ({ stage, measured }) => {
+      const decision = wordedDecision(decide({ [stage]: measured }, RULES), measured.length);
+      fc.pre(decision.verdict !== 'pass');
+      const gate = answered<GateDocument>({ ...about, environment, startedAt, ...decision, pairs: [] });
+      const { name } = metricOf(gate.reason!);
+      const hasFailed = gate.results.find(({ metric }) => metric === gate.reason)!.verdict === 'fail';
+      expect(gate.text).toContain(`“${name}”`);
+      expect(/Change from the baseline[^]*?[✗?✓] ([^:<]+):/.exec(await render(gate, 'html'))?.[1]).toBe(name);
+      expect([exitCodeOf(gate.verdict, false), bisectCodeOf(gate)]).toEqual(hasFailed ? [99, 1] : [3, 125]);
+    }),
+    { numRuns: 12, examples: [[{ stage: 'rounds', measured: [stall, stall, stall], metric: '' }]] },
+  );
+});
