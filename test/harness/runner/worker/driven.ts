@@ -61,13 +61,14 @@ export function drive(profile: Profile, time: ManualTime, client: LoadClient, mo
   const seconds: SecondRecord[] = [];
   const recorder = new Recorder(0, phaseEndsMs(profile), (second) => seconds.push(second));
   const plan = planOperations(profile, 1);
+  const revisions = new RevisionChecker();
   const driver = new Driver({
     clock: time,
     client,
     pacer: wakes ? time.pacer() : { ...time.pacer(), wakeAt: () => undefined },
     recorder,
     ledger,
-    revisions: new RevisionChecker(),
+    revisions,
     models: profile.sources.map((source) => modelOf(source, context)),
     sourceNames: profile.sources.map(({ name }) => name),
     plan,
@@ -79,6 +80,7 @@ export function drive(profile: Profile, time: ManualTime, client: LoadClient, mo
   return {
     driver,
     ledger,
+    revisions,
     seconds,
     isDone: () => done,
     lag: () => latencyOfCounts(recorder.scheduleLag()),
