@@ -16,7 +16,10 @@ import { BUDGET_S, LEAST_ROUNDS } from '../../dist/harness/judge/gate/rounds.js'
 
 const [gates = '300', ...files] = process.argv.slice(2);
 const read = (file) => JSON.parse(readFileSync(file, 'utf8'));
-const machines = files.length > 0 ? { given: files.map(read).flatMap((one) => one.documents ?? one) } : read(new URL('../golden/gate/noise.json', import.meta.url));
+const machines =
+  files.length > 0
+    ? { given: files.map(read).flatMap((one) => one.documents ?? one) }
+    : read(new URL('../golden/gate/noise.json', import.meta.url));
 
 const MAX_FALSE_ALARMS = 0.01;
 /** With its restarts. Source: on two CPUs beside a busy one, a pair of all seven scenarios takes about 25 s. */
@@ -42,7 +45,10 @@ function scenariosOf(documents) {
   for (const { metric, profile = 'gate/one-writer' } of documents[0].results) {
     if (metric in pairs[0].baseline) byProfile.set(profile, [...(byProfile.get(profile) ?? []), metric]);
   }
-  return [...byProfile.values()].map((metrics) => ({ metrics, pairs: pairs.filter((pair) => metrics.every((metric) => metric in pair.baseline)) }));
+  return [...byProfile.values()].map((metrics) => ({
+    metrics,
+    pairs: pairs.filter((pair) => metrics.every((metric) => metric in pair.baseline)),
+  }));
 }
 
 function replayPairs(random, scenarios, changed) {
@@ -71,7 +77,9 @@ function count(name, isEqual, replay) {
   const random = seededRandom(1);
   const shares = { fail: 0, pass: 0, inconclusive: 0 };
   for (let i = 0; i < Number(gates); i++) shares[replay(random)] += 1 / Number(gates);
-  const cells = Object.entries(shares).map(([verdict, share]) => `${verdict} ${(100 * share).toFixed(1).padStart(5)} %`);
+  const cells = Object.entries(shares).map(
+    ([verdict, share]) => `${verdict} ${(100 * share).toFixed(1).padStart(5)} %`,
+  );
   console.log(`  ${name.padEnd(20)} ${cells.join('  ')}`);
   if (isEqual && shares.fail > MAX_FALSE_ALARMS) process.exitCode = 99;
 }
@@ -81,7 +89,12 @@ for (const [machine, documents] of Object.entries(machines)) {
   const rounds = documents.flatMap((one) => one.rounds ?? []);
   const minPairs = Math.min(...scenarios.map(({ pairs }) => pairs.length));
   console.log(`${machine}: at least ${minPairs} recorded pairs of each scenario, and ${rounds.length} rounds`);
-  for (const changed of CANDIDATES) count(changed.name, changed.metric === undefined, (random) => replayPairs(random, scenarios, changed));
+  for (const changed of CANDIDATES)
+    count(changed.name, changed.metric === undefined, (random) => replayPairs(random, scenarios, changed));
   if (rounds.length === 0) continue;
-  count('equal sides, rounds', true, (random) => decide({ rounds: Array.from({ length: LEAST_ROUNDS }, () => draw(random, rounds)) }, RULES).verdict);
+  count(
+    'equal sides, rounds',
+    true,
+    (random) => decide({ rounds: Array.from({ length: LEAST_ROUNDS }, () => draw(random, rounds)) }, RULES).verdict,
+  );
 }

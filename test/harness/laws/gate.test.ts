@@ -46,15 +46,13 @@ function measurements(stage: Stage): fc.Arbitrary<Pair[]> {
     );
 }
 
-const gates = fc
-  .constantFrom<Stage>('pairs', 'rounds')
-  .chain((stage) =>
-    fc.record({
-      stage: fc.constant(stage),
-      measured: measurements(stage),
-      metric: fc.constantFrom(...STAGES[stage].metrics),
-    }),
-  );
+const gates = fc.constantFrom<Stage>('pairs', 'rounds').chain((stage) =>
+  fc.record({
+    stage: fc.constant(stage),
+    measured: measurements(stage),
+    metric: fc.constantFrom(...STAGES[stage].metrics),
+  }),
+);
 const verdictOf = (stage: Stage, measured: Pair[], rules = RULES) => decide({ [stage]: measured }, rules).verdict;
 
 it('has cases of all three verdicts in both stages', () => {

@@ -178,7 +178,9 @@ describe('the driver with an open loop', () => {
     const time = new ManualTime();
     const reads = { name: 'reads', model: 'get', object: 'pod', serializable, arrivals: constant('10/s') };
     let revision = 100;
-    const stale = server(time, { serviceMs: 1 }, { answer: () => ({ ...NO_REPLY, revision: revision-- }) } as unknown as Store);
+    const stale = server(time, { serviceMs: 1 }, {
+      answer: () => ({ ...NO_REPLY, revision: revision-- }),
+    } as unknown as Store);
     const { revisions } = drive(profileOf({ objects: { pod: PODS }, sources: [reads] }), time, stale);
     await time.to(500);
     expect(revisions.regressions === 0).toBe(serializable);
