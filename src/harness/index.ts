@@ -2,7 +2,6 @@
 /// <reference types="node" preserve="true" />
 import type { Diagnosis } from './results/diagnosis/schema.ts';
 import { UsageError } from '../common/base/errors.ts';
-import { planSettingsText } from './capacity/index.ts';
 import { worstProbe } from './report/wording/probe.ts';
 import { SETTING_FORMATS, type SettingFormat } from './report/wording/settings-text.ts';
 import {
@@ -12,6 +11,7 @@ import {
   type RenderOptions,
   type Result,
   type ResultOf,
+  planSettingsText,
 } from './report/index.ts';
 import type { Probe, Run } from './results/run/index.ts';
 import { combined } from './store/bundles.ts';

@@ -3,7 +3,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS, limitText } from '../../common/base/input-limits.ts';
 import { formatShare } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
-import { resized, type Cluster } from './cluster.ts';
+import { resized, type Cluster, type Size } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import type { GivenObjects } from './given-objects.ts';
 import { USUAL_HORIZON } from './order.ts';
@@ -14,7 +14,7 @@ const LEAST_OBJECT_BYTES = 60;
 
 interface Asked {
   readonly cluster: Cluster;
-  readonly target?: Pick<Cluster, 'nodes' | 'pods'> | undefined;
+  readonly target?: Size | undefined;
   readonly objects?: readonly GivenObjects[];
   readonly disks: readonly unknown[];
   readonly growthPerMonth: number;
@@ -42,7 +42,7 @@ export function assertPlannable(options: Asked): void {
   }));
   const today = { ...cluster, kinds: [...cluster.kinds, ...given] };
   assertCarried(today, growth);
-  if (target !== undefined) assertCarried(resized(today, target.nodes, target.pods), growth);
+  if (target !== undefined) assertCarried(resized(today, target), growth);
 }
 
 function assertCarried({ kinds, compactEveryS, measured }: Cluster, growth: number): void {

@@ -1,5 +1,5 @@
 /** Which size a plan is for, which of its offers is the one to take, and which is the user's own. */
-import { bestOf } from '../judge/plan/index.ts';
+import { bestOf, planVerdict } from '../judge/plan/index.ts';
 import type { ClusterNeeds, Offer } from './document.ts';
 
 type Ordered = ClusterNeeds & { readonly target?: ClusterNeeds | undefined };
@@ -19,4 +19,8 @@ export function chosenIn(plan: Ordered): Offer | undefined {
 export function presentIn(plan: Ordered): Offer | undefined {
   const { disks, order } = plannedSize(plan);
   return order.present && disks[0];
+}
+
+export function verdictOf(plan: Ordered): Offer['verdict'] {
+  return planVerdict(presentIn(plan) ?? chosenIn(plan), plannedSize(plan).disks);
 }

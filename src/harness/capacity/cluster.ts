@@ -27,7 +27,10 @@ export interface ObjectKind {
   /** How many times larger than the usual value a written one is. A few large objects can have most of the writes. */
   readonly writeFactor?: number | undefined;
   /** What the count and the writes grow with. */
-  readonly growsWith: 'nodes' | 'pods' | 'nothing';
+  readonly growsWith: 'nodes' | 'pods' | 'jobs' | 'load' | 'nothing';
+  /** Objects of jobs that have ended. However large `count` is, no more than `most` stay. */
+  readonly isFinished?: boolean | undefined;
+  readonly most?: number | undefined;
   /** The kind in a cluster of another size, if it does not simply grow in proportion. */
   readonly at?: (nodes: number, pods: number) => ObjectKind;
   /** Bytes of pages per byte of content, if the kind is not in the mix of its cluster. */
@@ -58,6 +61,8 @@ export interface Cluster {
     { readonly fileBytes: number; readonly hasSizes: boolean; readonly isGiven?: boolean } | undefined;
   /** Corrects the estimate of the objects and their history. */
   readonly sizeFactor?: Quantity;
+  /** What the emptier pages of a small cluster add, whatever its size. */
+  readonly sparseBytes?: number;
   /** What the file holds besides them. */
   readonly otherBytes?: number;
   /** The part of `otherBytes` that may be objects, and how many times as many there would be by now. */
@@ -82,6 +87,7 @@ export const LOG_ENTRIES = 5_000;
 export const COMPACT_EVERY_S = 300;
 export const EVENT_TTL_S = 3600;
 export const RENEW_LEASE_S = 10;
+export const NODE_LEASES = 'kube-node-lease';
 export const none: Quantity = () => 0;
 
 /** kube-apiserver compacts to the revision of one interval ago, so the history covers one to two intervals. */
@@ -94,11 +100,22 @@ export function logEntriesOf(version: string, snapshotCount = 100_000): number {
   return LOG_ENTRIES + (keepsLogUntilSnapshot(version) ? snapshotCount : 0);
 }
 
-/** The same cluster with more or fewer nodes and pods. Writes grow with the objects. If it has none, its objects grow by `otherwise`. */
-export function resized(cluster: Cluster, nodes: number, pods: number, otherwise = 1): Cluster {
+export function isLoad({ growsWith }: ObjectKind): boolean {
+  return growsWith === 'jobs' || growsWith === 'load';
+}
+
+/** What is left out stays as it is. */
+export type Size = Readonly<Partial<Record<'nodes' | 'pods' | 'jobs', number | undefined>>>;
+
+/** The same cluster in another size. `restFactor` multiplies what has no such number: other loads, and the rest of a measured file. */
+export function resized(cluster: Cluster, size: Size, restFactor = 1): Cluster {
+  const { nodes = cluster.nodes, pods = cluster.pods, jobs: atOnce = cluster.jobs?.atOnce ?? 0 } = size;
+  const ratio = (to: number, from = 0): number => (from === 0 ? restFactor : to / from);
   const factors = {
-    nodes: cluster.nodes === 0 ? otherwise : nodes / cluster.nodes,
-    pods: cluster.pods === 0 ? otherwise : pods / cluster.pods,
+    nodes: ratio(nodes, cluster.nodes),
+    pods: ratio(pods, cluster.pods),
+    jobs: ratio(atOnce, cluster.jobs?.atOnce),
+    load: restFactor,
     nothing: 1,
   };
   const kinds = cluster.kinds.map((kind) => {
@@ -117,19 +134,45 @@ export function resized(cluster: Cluster, nodes: number, pods: number, otherwise
   });
   // A file that is smaller than its estimate may just be new, so what is added to it counts in full.
   const { sizeFactor: present = () => 1 } = cluster;
-  const growth = Math.max(1, factors.nodes, factors.pods);
+  const growth = Math.max(1, factors.nodes, factors.pods, factors.jobs);
   const sizeFactor: Quantity = (read) => {
     const factor = present(read);
     return Math.max(factor, 1 - (1 - Math.min(1, factor)) / growth);
   };
-  const { unexplained } = cluster;
-  const doubt = unexplained && { ...unexplained, factor: unexplained.factor * Math.max(factors.nodes, factors.pods) };
-  return { ...cluster, ...(doubt && { unexplained: doubt }), nodes, pods, kinds, sizeFactor };
+  const { unexplained, otherBytes = 0, jobs } = cluster;
+  return {
+    ...cluster,
+    nodes,
+    pods,
+    kinds,
+    sizeFactor,
+    ...(jobs && { jobs: { ...jobs, atOnce } }),
+    otherBytes: otherBytes * restFactor,
+    ...(unexplained && {
+      unexplained: {
+        bytes: unexplained.bytes * restFactor,
+        factor: (unexplained.factor * Math.max(factors.nodes, factors.pods)) / (restFactor || 1),
+      },
+    }),
+  };
 }
 
-/** The same cluster, that many times as large. */
+/** With time, everything grows: nodes, pods, jobs and other loads. */
+export function grown(cluster: Cluster, factor: number): Cluster {
+  const { nodes, pods, jobs } = cluster;
+  return resized(cluster, { nodes: factor * nodes, pods: factor * pods, jobs: jobs && factor * jobs.atOnce }, factor);
+}
+
+/** More nodes and pods under the same loads. A load without a cluster, or an etcd without nodes, can only grow as a whole. */
 export function scaled(cluster: Cluster, factor: number): Cluster {
-  return resized(cluster, factor * cluster.nodes, factor * cluster.pods, factor);
+  const { nodes, pods } = cluster;
+  return nodes === 0 || isOnlyLoad(cluster)
+    ? grown(cluster, factor)
+    : resized(cluster, { nodes: factor * nodes, pods: factor * pods }, pods === 0 ? factor : 1);
+}
+
+export function isOnlyLoad({ kinds }: Cluster): boolean {
+  return kinds.every((kind) => isLoad(kind) || kind.name === NODE_LEASES);
 }
 
 export interface ClusterSizes {
@@ -191,7 +234,7 @@ export function usualCluster(sizes: ClusterSizes): Omit<Cluster, 'members' | 'co
       usualObjects({ ...sizes, nodes, pods, podsPerS: sizes.podsPerS && (sizes.podsPerS * pods) / sizes.pods })[i]!,
   }));
   const { nodes, pods, eventTtlS } = sizes;
-  return { nodes, pods, eventTtlS, kinds, mix, otherBytes: SPARSE_PAGES_BYTES };
+  return { nodes, pods, eventTtlS, kinds, mix, sparseBytes: SPARSE_PAGES_BYTES };
 }
 
 export function usualObjects({ nodes, pods, podsPerS, eventTtlS }: ClusterSizes): ObjectKind[] {

@@ -1,5 +1,6 @@
 /** Each disk as the user has it, or as it would be ordered for a load, with its price. */
 import {
+  findDiskModel,
   flatLimit,
   modelQuantileMs,
   pricePerMonth,
@@ -12,8 +13,17 @@ import {
   type Volume,
 } from '../../common/disk-models/index.ts';
 import { judgeModel, longestModelledMs } from '../judge/index.ts';
-import { diskNeed, type DiskLoad, growthFactor, judgeFit, speedOf, speedUnder } from '../judge/plan/index.ts';
+import {
+  diskNeed,
+  type DiskLoad,
+  growthFactor,
+  judgeFit,
+  shortfalls,
+  speedOf,
+  speedUnder,
+} from '../judge/plan/index.ts';
 import { fitText } from '../report/wording/disk-models.ts';
+import { firstTrue } from '../results/stats/index.ts';
 import type { Offer } from './document.ts';
 
 /** `given` is what its name fixes, as in `gp3:100GiB`. Only a disk that was named has it. */
@@ -78,11 +88,23 @@ export function orderable(disk: Sized, wanted: Volume): Sized | undefined {
 export function raised(disk: Sized, load: DiskLoad): Sized | undefined {
   const { sizeBytes, iops, mibPerS } = diskNeed(load, disk.savedS);
   const { sized } = disk;
+  if (productOfDisk(disk).product === 'gp2') return enlargedGp2(sized.sizeGiB, load);
   return orderable(disk, {
     sizeGiB: Math.max(sized.sizeGiB, sizeBytes / GIB),
     iops: Math.max(sized.iops, iops),
     mibPerS: Math.max(sized.mibPerS, mibPerS),
   });
+}
+
+/** Source: AWS, limits of gp2. From this size on, it gets no faster. */
+const FASTEST_GP2_GIB = 5_334;
+
+/** Its speed follows from its size, and so does whether its burst credits last. Undefined if no size is enough. */
+function enlargedGp2(fromGiB: number, load: DiskLoad): Sized | undefined {
+  const volumeOf = (tens: number): Sized => sizedFor(findDiskModel(`gp2:${10 * tens}GiB`), load, true);
+  const isEnough = (tens: number): boolean => shortfalls(volumeOf(tens), load, 10 * tens * GIB).length === 0;
+  const tens = firstTrue(Math.ceil(fromGiB / 10), Math.ceil(FASTEST_GP2_GIB / 10), isEnough);
+  return fromGiB < FASTEST_GP2_GIB && isEnough(tens) ? volumeOf(tens) : undefined;
 }
 
 /** For all members. A disk without limits is charged for `instead`. */
@@ -109,6 +131,7 @@ export function offerOf(disk: Sized, demand: Demand): Offer {
     title: type ? disk.title.split(',')[0]! : disk.title,
     confidence,
     sources,
+    note: disk.note,
     verdict,
     text: fitText(ruling),
     ...fit,

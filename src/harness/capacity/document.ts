@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
 import { REMEDY_IDS } from '../judge/plan/index.ts';
+import { QUOTA_REASONS } from '../judge/quota.ts';
 import { ResourcesSchema } from '../results/run/probe.ts';
 import { RecommendationSchema } from '../results/run/advice.ts';
 import { StatedClusterSchema } from '../results/run/cluster.ts';
@@ -42,6 +43,8 @@ const OfferSchema = object({
   ...DISK,
   confidence,
   sources: texts,
+  /** What to know about this kind of disk. */
+  note: text.optional(),
   meetsOrder: flag,
   ...fields(number, 'longestSyncMs', 'sizeGiB'),
   /** Null if unknown. The price is for all members. */
@@ -99,6 +102,14 @@ const OrderedSchema = SizedSchema.extend({
     machine: object({ provider: z.enum(PROVIDER_NAMES), types: texts, enduranceBytes: number.optional() }).optional(),
     /** The name of the disk to take; null if none of those judged will do. */
     disk: text.nullable(),
+    /** That disk with its ordered size and speed, as `--disk` takes it. */
+    volume: text.optional(),
+    /** What the counted objects need, and what to set. Releases up to 1.1.0 set `quotaBytes`. */
+    quota: object({
+      id: z.enum(QUOTA_REASONS),
+      ...fields(number, 'neededBytes', 'recommendedBytes'),
+      heldBytes: number.optional(),
+    }).optional(),
     databaseBytes: estimate,
     ...MAINTENANCE,
     guide: object({ machine: text, ...fields(number, 'nodes', 'cpus', 'memoryGB', 'iops', 'megabytesPerS') }),
@@ -151,7 +162,7 @@ export const PlanWithoutOrderSchema = documentOf('plan', {
   }),
   largest: KindSchema.extend({ share: number }),
   /** The cheapest first. */
-  remedies: listOf(object({ text, savesBytes: number })),
+  remedies: listOf(object({ text, savesBytes: number, id: z.enum(REMEDY_IDS).optional() })),
   /** The database of smaller and larger clusters with as many pods per node as the planned one. */
   curve: listOf(object({ nodes: number, pods: number, ...SIZES }), 1),
   target: SizedSchema.optional(),
@@ -164,6 +175,10 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   verdict: verdict.optional(),
   /** Null if it is unknown: `quotaBytes` is then only a minimum. Absent if the cluster does not exist yet. */
   presentQuotaBytes: number.nullish(),
+  /** When the database sets off the alert of that quota. */
+  presentQuotaLasts: dates.optional(),
+  /** The assumed input that moves the database most. */
+  mainAssumption: text.optional(),
   /** The day of the plan, and the day for which it orders. */
   horizon: object({ from: text, until: text, months: number }),
   byMonth: listOf(object({ month: text, ...SIZES }), 1),
@@ -177,6 +192,8 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   contents: ContentsSchema.optional(),
   /** How many CI jobs at a time stay below the alert of each quota, also if finished runs stay for `prunedS` and not for `keptS`. `leastJobs` fit with the largest of assumed sizes. */
   jobsFit: object({
+    /** Of the planned jobs. */
+    ...fields(number.optional(), 'atOnce', 'durationS'),
     quotas: listOf(
       object({ ...fields(number, 'quotaBytes', 'jobs'), ...fields(number.optional(), 'leastJobs', 'prunedJobs') }),
       1,

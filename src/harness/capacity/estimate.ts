@@ -36,9 +36,9 @@ const MOST_REASONS = 3;
 
 /**
  * Evaluates `model` with the value of every input, then with the low and the high end of each one alone. The deviations are
- * independent, so their squares are added; they are relative ones, because inputs multiply.
+ * independent, so their squares are added; they are relative ones, because inputs multiply. `onInput` gets those that move it, the strongest first.
  */
-export function estimate(model: (read: Read) => number): Estimate {
+export function estimate(model: (read: Read) => number, onInput?: (figure: Figure) => void): Estimate {
   const inputs = new Set<Figure>();
   const value = model((figure) => {
     inputs.add(figure);
@@ -60,9 +60,9 @@ export function estimate(model: (read: Read) => number): Estimate {
     above += most ** 2;
     effects.push({ figure, effect: most - least });
   }
-  const because = effects
-    .filter(({ effect }) => effect >= LEAST_EFFECT)
-    .toSorted((a, b) => b.effect - a.effect)
+  const strongest = effects.filter(({ effect }) => effect >= LEAST_EFFECT).sort((a, b) => b.effect - a.effect);
+  for (const { figure } of strongest) onInput?.(figure);
+  const because = strongest
     .slice(0, MOST_REASONS)
     .map(({ figure }) => `${figure.name} (${figure.origin}: ${figure.source})`);
   return { value, low: value * Math.exp(-Math.sqrt(below)), high: value * Math.exp(Math.sqrt(above)), because };

@@ -7,6 +7,7 @@ import { readBolt, type BoltReader } from '../../common/bolt/reader.ts';
 import { storedRevisions } from '../../common/bolt/revisions.ts';
 import { kubernetesPrefixOf } from '../cluster/key-prefix.ts';
 import { formatSeconds } from '../results/run/index.ts';
+import { sum } from '../results/stats/index.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from './cluster.ts';
 import { contentsOf } from './contents/summary.ts';
 import { Tally } from './contents/tally.ts';
@@ -77,17 +78,19 @@ export function observeBackup(
     present: { fileBytes },
     sizeSpread: 1.05,
     rateSpread: 1.35,
-    kinds: [...tally.kinds].map(([name, { count, valueBytes }]): ObservedKind => {
-      const { updates, creates, bytes } = recent.get(name) ?? NO_WRITES;
-      return {
-        name,
-        count,
-        valueBytes: count === 0 ? undefined : valueBytes / count,
-        writeBytes: bytes / (updates + creates) || undefined,
-        updatesPerS: historyS && updates / historyS,
-        createsPerS: historyS && creates / historyS,
-      };
-    }),
+    kinds: withSmallKindsAddedUp(
+      [...tally.kinds].map(([name, { count, valueBytes }]): ObservedKind => {
+        const { updates, creates, bytes } = recent.get(name) ?? NO_WRITES;
+        return {
+          name,
+          count,
+          valueBytes: count === 0 ? undefined : valueBytes / count,
+          writeBytes: bytes / (updates + creates) || undefined,
+          updatesPerS: historyS && updates / historyS,
+          createsPerS: historyS && creates / historyS,
+        };
+      }),
+    ),
     contents: contentsOf(tally.kinds, {
       fileBytes,
       freeBytes: fileBytes - inUseBytes,
@@ -96,4 +99,25 @@ export function observeBackup(
       isCompacted: compactedAt > 0,
     }),
   };
+}
+
+/** Assumed: more kinds than a cluster with many operators has objects of. Each one makes the plan slower. */
+const MAX_PLANNED_KINDS = 300;
+
+function withSmallKindsAddedUp(kinds: readonly ObservedKind[]): readonly ObservedKind[] {
+  const bytesOf = ({ count, valueBytes = 0 }: ObservedKind): number => count * valueBytes;
+  const writesOf = ({ updatesPerS = 0, createsPerS = 0 }: ObservedKind): number => updatesPerS + createsPerS;
+  const others = kinds.filter(({ name }) => !['nodes', 'pods', 'leases', 'events'].includes(name));
+  const small = others.sort((a, b) => bytesOf(b) - bytesOf(a)).slice(MAX_PLANNED_KINDS);
+  if (small.length === 0) return kinds;
+  const count = sum(small, (kind) => kind.count);
+  const added = {
+    name: 'small kinds',
+    count,
+    valueBytes: sum(small, bytesOf) / count || undefined,
+    writeBytes: sum(small, (kind) => writesOf(kind) * (kind.writeBytes ?? 0)) / sum(small, writesOf) || undefined,
+    updatesPerS: sum(small, (kind) => kind.updatesPerS ?? 0) || undefined,
+    createsPerS: sum(small, (kind) => kind.createsPerS ?? 0) || undefined,
+  };
+  return [...kinds.filter((kind) => !small.includes(kind)), added];
 }

@@ -15,7 +15,7 @@ import {
   type Values,
 } from '../workload/index.ts';
 import { sum } from '../results/stats/index.ts';
-import { COMPACT_EVERY_S } from './cluster.ts';
+import { COMPACT_EVERY_S, NODE_LEASES } from './cluster.ts';
 import type { Observed } from './observed.ts';
 import { resourceOfPath } from './resources.ts';
 
@@ -46,19 +46,24 @@ export function observeProfile(profile: Profile, compactEveryS = COMPACT_EVERY_S
     );
   }
   const observed = observedLoad(objectsOf(profile, { compactEveryS }), `the profile ${profile.name}`);
-  // Only `learn` writes whole distributions, and its figures are those of the user's cluster.
-  const isLearned = Object.values(profile.objects).some(({ size }) => typeof size === 'object' && 'min' in size);
   const given = Object.entries(profile.set ?? {}).map((pair) => ({ name: pair.join('='), origin: 'given' }) as const);
-  return { ...observed, ...(isLearned && { origin: 'given' }), inputs: given };
+  return { ...observed, ...(isLearned(profile) && { origin: 'given' }), inputs: given };
 }
 
-export function observedLoad({ kinds, burstFactor, jobs }: LoadObjects, source: string): Observed {
+/** Only `learn` writes whole distributions, and its figures are those of the user's cluster. */
+function isLearned({ objects }: Profile): boolean {
+  return Object.values(objects).some(({ size }) => typeof size === 'object' && 'min' in size);
+}
+
+export function observedLoad(objects: LoadObjects, source: string): Observed {
+  const { parts: kinds = objects.kinds, usualCluster, burstFactor, jobs } = objects;
   const kept = kinds.filter(({ isKept }) => isKept).map(({ name }) => name);
   const warning = `Nothing deletes the ${kept.join(' and ')} that this load creates. The plan counts those of one run; if the load goes on, it fills any quota.`;
   return {
     kinds: kinds.map((kind) => ({ ...kind, keptShare: kind.keptShare ?? Number(kind.isKept) })),
     burstFactor,
     jobs,
+    usualCluster,
     leftOut: 'all-but-load',
     source,
     origin: 'assumed',
@@ -104,7 +109,7 @@ export function objectsOf(
       effects.map(({ creates, lifeMs }) => (creates * (lifeMs === Infinity ? measuredMs(profile) : lifeMs)) / 1000),
     );
     // Objects that exist at the start, such as the events of a learned profile, give way to those of the load.
-    const count = Math.round(Math.max(kind.count, added));
+    const count = Math.max(kind.count, added);
     // Objects grow with each write: take the middle of their life, or of the history.
     const writes = createsPerS > 0 ? updatesPerS / createsPerS / 2 : (compactEveryS * updatesPerS) / Math.max(1, count);
     const kept = keptOf(
@@ -121,10 +126,12 @@ export function objectsOf(
       ...(profile.pipelines?.assumed.includes(name) && { sizeSpread: ASSUMED_SIZE_SPREAD }),
     };
   });
-  const jobs = jobsOf(profile, new Map(objects.map(({ name }, i) => [name, kinds[i]!])));
   return {
-    ...(jobs && { jobs }),
-    kinds: byResource(kinds, compactEveryS),
+    ...partsOf(profile, new Map(objects.map(({ name }, i) => [name, kinds[i]!]))),
+    kinds: byResource(
+      kinds.map((kind) => ({ ...kind, count: Math.round(kind.count) })),
+      compactEveryS,
+    ),
     burstFactor: writesAt(levels.highest) / writesAt(levels.usual) || 1,
   };
 }
@@ -136,35 +143,34 @@ function keptOf(keptPerS: number, createsPerS: number): Pick<Kinds[number], 'isK
 }
 
 /** `kinds` are by the names of the profile's objects. */
-function jobsOf({ pipelines, sources }: Profile, kinds: ReadonlyMap<string, Kinds[number]>): LoadObjects['jobs'] {
-  const partOf = (object: string): NonNullable<LoadObjects['jobs']>['parts'][number] => {
-    const { count, valueBytes, updatesPerS, createsPerS, sizeSpread } = kinds.get(object)!;
-    const { object: finished, ...kept } = pipelines?.finished.find((one) => one.object === object) ?? {};
-    return {
-      count,
-      valueBytes,
-      updatesPerS,
-      createsPerS,
-      ...(sizeSpread && { sizeSpread }),
-      ...(finished && { ...kept, isFinished: true }),
-    };
-  };
-  if (pipelines !== undefined) {
-    const { jobs: atOnce, keptMs, objects } = pipelines;
-    return { atOnce, keptS: keptMs / 1000, parts: objects.map(partOf) };
-  }
-  const jobs = sources
+function partsOf(
+  profile: Profile,
+  kinds: ReadonlyMap<string, Kinds[number]>,
+): Omit<LoadObjects, 'kinds' | 'burstFactor'> {
+  const { pipelines, sources, cluster } = profile;
+  const usual = isLearned(profile) ? undefined : profile.usualObjects;
+  const isWholeCluster = isLearned(profile) || (usual === undefined && Math.max(cluster.nodes, cluster.pods) > 1);
+  const source = sources
     .filter((one) => one.model === 'jobs' || one.model === 'pod')
     .find(({ ownerObject }) => ownerObject);
-  const atOnce = jobs && kinds.get(jobs.object)!.count;
-  if (!atOnce) return undefined;
-  return {
-    atOnce,
-    parts: [jobs.object, jobs.ownerObject, jobs.eventObject].flatMap((name) => (name ? partOf(name) : [])),
-  };
+  const ofJobs = pipelines?.objects ?? [source?.object, source?.ownerObject, source?.eventObject];
+  const own = [...kinds].filter(([object]) => !usual?.includes(object));
+  const parts = own.map(([object, kind]): NonNullable<LoadObjects['parts']>[number] => {
+    const { object: finished, ...kept } = pipelines?.finished.find((one) => one.object === object) ?? {};
+    const isOfCluster = isWholeCluster || (usual === undefined && kind.name === NODE_LEASES);
+    const growsWith = ofJobs.includes(object) ? 'jobs' : isOfCluster ? undefined : 'load';
+    return { ...kind, ...(growsWith && { growsWith }), ...(finished && { ...kept, isFinished: true }) };
+  });
+  const pods = source && kinds.get(source.object)!;
+  const pace = pipelines
+    ? { atOnce: pipelines.jobs, durationS: pipelines.jobMs / 1000, keptS: pipelines.keptMs / 1000 }
+    : pods?.createsPerS && { atOnce: Math.round(pods.count), durationS: pods.count / pods.createsPerS };
+  const jobs =
+    pace && pace.atOnce > 0 ? { ...pace, parts: parts.filter((one) => one.growsWith === 'jobs') } : undefined;
+  return { parts, ...(jobs && { jobs }), ...(usual && { usualCluster: cluster }) };
 }
 
-/** A plan has one row for each resource, but the pods of jobs and those of the cluster beneath them are two kinds of objects. */
+/** A run stores one row for each resource, but the pods of jobs and those of the cluster beneath them are two kinds of objects. */
 function byResource(kinds: Kinds, compactEveryS: number): Kinds {
   const storedOf = (kind: Kinds[number]): number => kind.count + compactEveryS * (kind.updatesPerS + kind.createsPerS);
   return [...new Set(kinds.map(({ name }) => name))].map((name) => {

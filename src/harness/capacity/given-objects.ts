@@ -1,5 +1,5 @@
 /** Objects that the user knows better than any other source. */
-import { none, type Cluster } from './cluster.ts';
+import { isLoad, isOnlyLoad, none, type Cluster } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { overheadOf } from './needs.ts';
 
@@ -14,7 +14,10 @@ export interface GivenObjects {
 
 /** Replaces kinds by given ones, and adds those that the cluster does not have. */
 export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): Cluster {
-  const known = new Map(cluster.kinds.map((kind) => [kind.name, kind]));
+  // They describe the cluster, so a load on top of it keeps its own objects.
+  const own = cluster.kinds.filter((kind) => !isLoad(kind) || isOnlyLoad(cluster));
+  const replaced = own.filter((kind) => given.some(({ name }) => name === kind.name));
+  const known = new Map(replaced.map((kind) => [kind.name, kind]));
   for (const { name, count, valueBytes, updatesPerS } of given) {
     const usual = known.get(name);
     const kind = { name, valueBytes: () => valueBytes, createsPerS: none, growsWith: usual?.growsWith ?? 'pods' };
@@ -38,7 +41,7 @@ export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): C
     `No writes are planned for ${unwritten.map(({ name }) => name).join(', ')}, but rewrites can fill etcd. Add the rate of all of them, as in --object ${unwritten[0]!.name}=COUNT:SIZE:10/s`;
   return {
     ...cluster,
-    kinds: [...known.values()],
+    kinds: [...cluster.kinds.filter((kind) => !replaced.includes(kind)), ...known.values()],
     warnings: [...(warning ? [warning] : []), ...(cluster.warnings ?? [])],
   };
 }

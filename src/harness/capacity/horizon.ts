@@ -3,8 +3,8 @@ import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
 import { KUBERNETES_MOST, MOST_DATABASE_BYTES } from '../judge/plan/index.ts';
 import { scaled, type Cluster } from './cluster.ts';
 import type { ClusterNeeds, Estimate, Plan } from './document.ts';
-import { estimate, times } from './estimate.ts';
-import { databaseOf, type Overhead } from './needs.ts';
+import { times } from './estimate.ts';
+import { databaseSize, type Overhead } from './needs.ts';
 
 const CURVE_POINTS = 24;
 /** Source: assumed; how much sooner or later a volume may reach its limit. */
@@ -48,20 +48,23 @@ export function carriedSize(
   };
 }
 
-export function sizeAt(cluster: Cluster, overhead: Overhead, factor: number): Estimate {
-  return estimate(databaseOf(scaled({ ...cluster, present: undefined }, factor), overhead));
+export function sizeAt(cluster: Cluster, overhead: Overhead, factor: number, resize = scaled): Estimate {
+  return databaseSize(resize({ ...cluster, present: undefined }, factor), overhead);
 }
 
 /** How many times larger the cluster can be until its database has this size. */
-function growthUntil(cluster: Cluster, overhead: Overhead, bytes: number): Estimate {
-  const one = sizeAt(cluster, overhead, 1);
-  // The size is nearly linear, so two steps of the secant method are exact enough.
-  const factorFor = (end: 'value' | 'low' | 'high'): number =>
-    [1, 2].reduce((factor) => {
-      const growthBytes = sizeAt(cluster, overhead, factor)[end] - one[end];
-      return factor === 1 ? 1 : Math.max(0, 1 + ((bytes - one[end]) * (factor - 1)) / (growthBytes || factor - 1));
-    }, 2);
-  return { value: factorFor('value'), low: factorFor('high'), high: factorFor('low'), because: one.because };
+export function growthUntil(cluster: Cluster, overhead: Overhead, bytes: number, resize = scaled): Estimate {
+  const today = sizeAt(cluster, overhead, 1);
+  const factorFor = (end: 'value' | 'low' | 'high'): number => {
+    // The size is nearly linear, so a few steps of the secant method are exact enough.
+    let factor = 2;
+    for (let step = 0; step < 3 && factor !== 1; step++) {
+      const slope = (sizeAt(cluster, overhead, factor, resize)[end] - today[end]) / (factor - 1);
+      factor = Math.max(0, 1 + (bytes - today[end]) / (slope || 1));
+    }
+    return factor;
+  };
+  return { value: factorFor('value'), low: factorFor('high'), high: factorFor('low'), because: today.because };
 }
 
 /** From no cluster to one beyond the largest database, and at least to `leastFactor`. */

@@ -4,9 +4,17 @@
  * A `Cluster` lists the kinds of objects with their number, size and writes. `makePlan` computes everything else from it. Nothing here
  * measures: inputs are `Figure`s with a range and a source, and each result says which of them moves it most.
  */
-export { COMPACT_EVERY_S, EVENT_TTL_S, logEntriesOf, usualCluster, type Cluster } from './cluster.ts';
+export {
+  COMPACT_EVERY_S,
+  EVENT_TTL_S,
+  isOnlyLoad,
+  logEntriesOf,
+  usualCluster,
+  type Cluster,
+  type Size,
+} from './cluster.ts';
 export { PODS_PER_NODE } from '../workload/index.ts';
-export { chosenIn, plannedSize, presentIn } from './chosen.ts';
+export { chosenIn, plannedSize, presentIn, verdictOf } from './chosen.ts';
 export type { Candidate } from './disks.ts';
 export type { Contents, Estimate, Offer, Plan } from './document.ts';
 export type { Input } from './estimate.ts';
@@ -14,14 +22,8 @@ export type { GivenObjects } from './given-objects.ts';
 export { GUIDE_SOURCE, USUAL_HORIZON } from './order.ts';
 export { plannedNeeds } from './acceptance.ts';
 export { DRIVE_YEARS } from '../judge/plan/machine.ts';
-export {
-  makePlan,
-  planSettingsText,
-  todaysLoad,
-  usualDatabaseBytes,
-  usualQuotaBytes,
-  type PlanOptions,
-} from './plan.ts';
+export { makePlan, todaysLoad, usualQuotaBytes, type PlanOptions } from './plan.ts';
+export { onUsualCluster } from './loads.ts';
 export { trendOf, withTrend } from './from-history.ts';
 export { capacityFacts, clusterOfRun } from './from-run.ts';
 export { apiserverRequests, observeApiserver } from './apiserver.ts';

@@ -2,10 +2,10 @@
 import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
 import { KUBERNETES_MOST } from '../judge/plan/index.ts';
 import { firstTrue } from '../results/stats/index.ts';
-import type { Cluster, ObjectKind } from './cluster.ts';
-import type { Plan } from './document.ts';
-import { readValue } from './estimate.ts';
-import { databaseOf, type Overhead, sizesOf } from './needs.ts';
+import { bytesUnderQuota } from '../judge/quota.ts';
+import { grown, resized, type Cluster, type ObjectKind } from './cluster.ts';
+import type { Estimate, Plan } from './document.ts';
+import { databaseSize, type Overhead } from './needs.ts';
 
 /** Source: the shortest time in the manual of Tekton's pruner. */
 const PRUNED_AFTER_S = 300;
@@ -16,45 +16,46 @@ export function hasAssumedSizes({ jobs }: Cluster): boolean {
   return jobs?.parts.some(({ sizeSpread }) => sizeSpread !== undefined) ?? false;
 }
 
-/** Undefined for a cluster without jobs. All else in the cluster stays as it is today. */
-export function jobsFit(cluster: Cluster, overhead: Overhead, plannedQuotaBytes: number): Plan['jobsFit'] {
-  if (cluster.jobs === undefined) return undefined;
-  const { atOnce, keptS = 0, parts } = cluster.jobs;
-  const bytesOfJobs = (jobs: number, keptShare: number, isWorst = false): number => {
-    const factor = jobs / atOnce;
-    const kinds = parts.map(
-      ({ count, valueBytes, updatesPerS, createsPerS, sizeSpread = 1, isFinished, most = Infinity }): ObjectKind => ({
-        name: '',
-        growsWith: 'nothing',
-        count: () => Math.min(most, factor * count * (isFinished ? keptShare : 1)),
-        valueBytes: () => valueBytes * (isWorst ? sizeSpread : 1),
-        updatesPerS: () => factor * updatesPerS,
-        createsPerS: () => factor * createsPerS,
-      }),
-    );
-    return sizesOf({ ...cluster, kinds }, overhead).database(readValue);
-  };
-  const todayBytes = bytesOfJobs(atOnce, 1);
-  const restBytes = Math.max(0, databaseOf({ ...cluster, present: undefined }, overhead)(readValue) - todayBytes);
-  const fitting = (quotaBytes: number, keptShare: number, isWorst = false): number =>
-    firstTrue(
-      0,
-      KUBERNETES_MOST.pods,
-      (jobs) => restBytes + bytesOfJobs(jobs + 1, keptShare, isWorst) >= quotaFullShare.value * quotaBytes,
-    );
-  const prunedShare = PRUNED_AFTER_S / keptS;
-  const quotas = new Set([quotaDefault.value, Math.min(plannedQuotaBytes, quotaMax.value), quotaMax.value]);
+/** Undefined for a cluster without jobs. The numbers are those of today that still fit after the plan's `growth`, so they can be typed back. */
+export function jobsFit(
+  cluster: Cluster,
+  overhead: Overhead,
+  growth: number,
+  plannedQuotas: readonly number[],
+): Plan['jobsFit'] {
+  if (cluster.jobs === undefined || !cluster.kinds.some(({ growsWith }) => growsWith === 'jobs')) return undefined;
+  const { atOnce, durationS, keptS = 0 } = cluster.jobs;
+  const kept = { ...cluster, present: undefined };
+  const pruned = keptS > PRUNED_AFTER_S ? withFewerFinished(kept, PRUNED_AFTER_S / keptS) : undefined;
+  // The high end of assumed sizes is ten times their value, so it gets a figure of its own.
+  const plannedBytes = hasAssumedSizes(cluster) ? ({ value }: Estimate): number => value : bytesUnderQuota;
+  const fitting = (one: Cluster, quotaBytes: number, bytesOf = plannedBytes): number =>
+    firstTrue(0, KUBERNETES_MOST.pods, (jobs) => {
+      const size = databaseSize(grown(resized(one, { jobs: jobs + 1 }), growth), overhead);
+      return bytesOf(size) >= quotaFullShare.value * quotaBytes;
+    });
+  const quotas = new Set(
+    [quotaDefault.value, quotaMax.value, ...plannedQuotas].filter((bytes) => bytes <= quotaMax.value),
+  );
+  const savesBytes = pruned ? databaseSize(kept, overhead).value - databaseSize(pruned, overhead).value : 0;
   return {
+    atOnce,
+    durationS,
     quotas: [...quotas]
       .sort((a, b) => a - b)
       .map((quotaBytes) => ({
         quotaBytes,
-        jobs: fitting(quotaBytes, 1),
-        ...(hasAssumedSizes(cluster) && { leastJobs: fitting(quotaBytes, 1, true) }),
-        ...(prunedShare < 1 && { prunedJobs: fitting(quotaBytes, prunedShare) }),
+        jobs: fitting(kept, quotaBytes),
+        ...(hasAssumedSizes(cluster) && { leastJobs: fitting(kept, quotaBytes, ({ high }) => high) }),
+        ...(pruned && { prunedJobs: fitting(pruned, quotaBytes) }),
       })),
-    ...(prunedShare < 1 && {
-      pruning: { keptS, prunedS: PRUNED_AFTER_S, savesBytes: todayBytes - bytesOfJobs(atOnce, prunedShare) },
-    }),
+    ...(pruned && { pruning: { keptS, prunedS: PRUNED_AFTER_S, savesBytes } }),
   };
+}
+
+function withFewerFinished(cluster: Cluster, share: number): Cluster {
+  const kinds = cluster.kinds.map((kind): ObjectKind =>
+    kind.isFinished ? { ...kind, count: (read) => share * kind.count(read) } : kind,
+  );
+  return { ...cluster, kinds };
 }

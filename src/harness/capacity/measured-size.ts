@@ -32,6 +32,7 @@ export function withMeasuredSize(cluster: Cluster, overhead: Overhead): Cluster 
   return {
     ...cluster,
     otherBytes,
+    sparseBytes: 0,
     unexplained: { bytes: doubtedBytes, factor: 1 },
     sizeFactor: (read) => (read(file) - otherBytes) / Math.max(1, database(read)),
     warnings: agrees ? warnings : [warning, ...warnings],

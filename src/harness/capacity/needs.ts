@@ -6,7 +6,7 @@ import { sum } from '../results/stats/index.ts';
 import { assumed, estimate, type Figure, measured, readValue, type Read } from './estimate.ts';
 import { LOG_ENTRIES, type Cluster, type ObjectKind, type Quantity } from './cluster.ts';
 import { type PageUse, pageUse } from './pages.ts';
-import type { Needs } from './document.ts';
+import type { Estimate, Needs } from './document.ts';
 
 /** The usual length of `/registry/pods/NAMESPACE/NAME`. */
 const KEY_BYTES = 60;
@@ -63,10 +63,20 @@ export interface Overhead {
   readonly file: Figure;
 }
 
+/** The simulation takes long, and every size of a cluster with a `mix` has the same result. */
+const overheads = new WeakMap<readonly ObjectKind[], Overhead>();
+
+export function overheadOf(cluster: Cluster): Overhead {
+  const { mix } = cluster;
+  if (mix === undefined) return simulatedOverhead(cluster);
+  if (!overheads.has(mix)) overheads.set(mix, simulatedOverhead(cluster));
+  return overheads.get(mix)!;
+}
+
 /** A defragmentation brings the overhead to the low end, until the objects are written again. */
-export function overheadOf({ kinds, mix = kinds, compactEveryS, isPacked = false }: Cluster): Overhead {
+function simulatedOverhead({ kinds, mix = kinds, compactEveryS, isPacked = false }: Cluster): Overhead {
   const written = mix.map((kind) => ({
-    count: kind.count(readValue),
+    count: keptCount(kind, readValue),
     storedBytes: (random: Random) => drawnBytes(kind, random),
     updatesPerS: kind.updatesPerS(readValue),
     createsPerS: kind.createsPerS(readValue),
@@ -90,8 +100,11 @@ interface Sizes extends Readonly<Record<'live' | 'history' | 'database', Quantit
 
 /** The bytes of the database, without a correction by `sizeFactor`. */
 export function sizesOf({ kinds, compactEveryS }: Cluster, overhead: Overhead): Sizes {
-  const pagesOf = (kind: ObjectKind, read: Read): number => kind.pageFactor ?? read(overhead.pages);
-  const liveOf: Sizes['liveOf'] = (kind, read) => pagesOf(kind, read) * kind.count(read) * storedBytes(kind, read);
+  const pagesOf = (kind: ObjectKind, read: Read): number =>
+    kind.pageFactor === undefined
+      ? read(overhead.pages)
+      : kind.pageFactor * Math.max(1, read(overhead.pages) / overhead.pages.value);
+  const liveOf: Sizes['liveOf'] = (kind, read) => pagesOf(kind, read) * keptCount(kind, read) * storedBytes(kind, read);
   const historyOf: Sizes['historyOf'] = (kind, read) =>
     pagesOf(kind, read) *
     2 *
@@ -106,10 +119,14 @@ export function sizesOf({ kinds, compactEveryS }: Cluster, overhead: Overhead): 
 /** The file. It never shrinks, so it is at least the present one. */
 export function databaseOf(cluster: Cluster, overhead: Overhead): Quantity {
   const { database } = sizesOf(cluster, overhead);
-  const { sizeFactor = () => 1, otherBytes = 0, unexplained, present } = cluster;
+  const { sizeFactor = () => 1, otherBytes = 0, sparseBytes = 0, unexplained, present } = cluster;
   const moreBytes = unexplained ? unexplained.bytes * Math.max(0, unexplained.factor - 1) : 0;
-  const other: Quantity = (read) => otherBytes + moreBytes * read(UNEXPLAINED_GROWS);
+  const other: Quantity = (read) => sparseBytes + otherBytes + moreBytes * read(UNEXPLAINED_GROWS);
   return (read) => Math.max(present?.fileBytes ?? 0, sizeFactor(read) * database(read) + other(read));
+}
+
+export function databaseSize(cluster: Cluster, overhead: Overhead): Estimate {
+  return estimate(databaseOf(cluster, overhead));
 }
 
 /** What a member writes to its log. */
@@ -140,7 +157,7 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
   const logged = (read: Read): number => loggedBytesPerS(kinds, read);
   const mix = cluster.mix?.concat(kinds.filter(({ pageFactor }) => pageFactor !== undefined)) ?? kinds;
   const memory = (read: Read): number => {
-    const keys = sum(kinds, (kind) => kind.count(read));
+    const keys = sum(kinds, (kind) => keptCount(kind, read));
     const revisions = writes(read) * 2 * compactEveryS;
     const entryBytes = loggedBytesPerS(mix, read) / Math.max(1e-9, writeRate(mix, read));
     const heap = 2 * indexBytes(keys, keys + revisions, KEY_BYTES) + 3 * logEntries * entryBytes;
@@ -164,15 +181,25 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
     defragmentS: estimate((read) => copyS(inUse(read), read(DEFRAGMENT_S_PER_GB))),
     restoreS: estimate((read) => copyS(database(read), read(RESTORE_S_PER_GB))),
     catchUpS: estimate((read) => copyS(database(read), 1e9 / read(NETWORK_BYTES_PER_S))),
-    kinds: kinds.map((kind) => ({
-      name: kind.name,
-      count: kind.count(readValue),
-      valueBytes: kind.valueBytes(readValue),
-      writesPerS: writeRate([kind], readValue),
-      liveBytes: correction.live * liveOf(kind, readValue),
-      historyBytes: correction.history * historyOf(kind, readValue),
-    })),
+    // One row for each resource, although the pods of jobs and those of the cluster are two kinds.
+    kinds: [...new Set(kinds.map(({ name }) => name))].map((name) => {
+      const parts = kinds.filter((kind) => kind.name === name);
+      const count = sum(parts, (kind) => keptCount(kind, readValue));
+      const bytes = sum(parts, (kind) => keptCount(kind, readValue) * kind.valueBytes(readValue));
+      return {
+        name,
+        count: Math.round(count),
+        valueBytes: count > 0 && parts.length > 1 ? bytes / count : parts[0]!.valueBytes(readValue),
+        writesPerS: writeRate(parts, readValue),
+        liveBytes: correction.live * sum(parts, (kind) => liveOf(kind, readValue)),
+        historyBytes: correction.history * sum(parts, (kind) => historyOf(kind, readValue)),
+      };
+    }),
   };
+}
+
+function keptCount({ count, most = Infinity }: ObjectKind, read: Read): number {
+  return Math.min(most, count(read));
 }
 
 function writeRate(kinds: readonly ObjectKind[], read: Read): number {

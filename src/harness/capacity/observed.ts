@@ -3,6 +3,7 @@ import { sum } from '../results/stats/index.ts';
 import { assumed, type Figure, type Input, measured, type Origin } from './estimate.ts';
 import {
   EVENT_TTL_S,
+  NODE_LEASES,
   none,
   RENEW_LEASE_S,
   usualObjects,
@@ -10,8 +11,11 @@ import {
   type ObjectKind,
   type Quantity,
 } from './cluster.ts';
+import { onUsualCluster, withJobsMix } from './loads.ts';
 
-export interface ObservedKind {
+export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most'> {
+  /** By default it follows from the name. */
+  readonly growsWith?: ObjectKind['growsWith'] | undefined;
   /** The resource, as kubectl names it. */
   readonly name: string;
   readonly count: number;
@@ -37,6 +41,8 @@ export interface Observed extends Pick<
   /** By default `measured`. */
   readonly origin?: Origin;
   readonly kinds: readonly ObservedKind[];
+  /** The kinds are a load on top of a usual cluster of this size. */
+  readonly usualCluster?: Pick<Cluster, 'nodes' | 'pods'> | undefined;
   /** Where the figures come from, for readers. */
   readonly source: string;
   /** How much the true sizes and rates may differ from the observed ones: 1.2 is a fifth. */
@@ -79,8 +85,9 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     warnings = [],
     rateWarnings = [],
   } = observed;
-  const countOf = (name: string): number => sum(kinds, (kind) => (kind.name === name ? kind.count : 0));
-  const size = { nodes: countOf('nodes') || countOf('kube-node-lease'), pods: countOf('pods') };
+  const countOf = (name: string): number =>
+    Math.round(sum(kinds, (kind) => (kind.name === name ? Math.min(kind.count, kind.most ?? Infinity) : 0)));
+  const size = { nodes: countOf('nodes') || countOf(NODE_LEASES), pods: countOf('pods') };
   const usual = usualObjects({ ...size, eventTtlS: EVENT_TTL_S });
   // One figure for all rates: if the cluster is busier than usual, most of its objects are.
   const busy = { ...measured('rate of writes', 1, source, rateSpread), origin };
@@ -96,7 +103,9 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
   const largest = new Set(kinds.toSorted((a, b) => weightOf(b) - weightOf(a)).slice(0, MOST_VARIED_KINDS));
   const inputs: Input[] = [
     ...(observed.inputs ?? []),
-    ...(origin !== 'measured' ? [{ name: 'no objects besides those of this load', origin: 'assumed' } as const] : []),
+    ...(origin !== 'measured' && !observed.usualCluster
+      ? [{ name: 'no objects besides those of this load', origin: 'assumed' } as const]
+      : []),
     { name: 'numbers of objects', origin },
     { name: 'sizes of objects', origin: hasSizes ? origin : 'assumed' },
     {
@@ -104,7 +113,8 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
       origin: kinds.some(({ updatesPerS }) => updatesPerS !== undefined) ? origin : 'assumed',
     },
   ];
-  return {
+  const sizes = new Map<string, Figure>();
+  const cluster: Cluster = {
     ...size,
     ...settings,
     present,
@@ -117,24 +127,31 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     jobs: observed.jobs,
     leftOut: observed.leftOut,
     kinds: kinds.map((kind): ObjectKind => {
-      const { name, count, sizeSigma, writeBytes, updatesPerS, createsPerS, keptShare } = kind;
+      const { name, count, sizeSigma, writeBytes, updatesPerS, createsPerS, keptShare, growsWith, isFinished, most } =
+        kind;
       const bytes = sizeOf(kind, observed);
+      // Running and finished runs have one size, so they vary together.
+      const shared = sizes.get(name) ?? bytes;
+      sizes.set(name, shared);
       const isVaried = largest.has(kind);
       const known = usual.find((one) => one.name === name);
       const one: ObjectKind = {
         name,
-        growsWith: GROWS_WITH_NODES.test(name) ? 'nodes' : FIXED.test(name) ? 'nothing' : 'pods',
+        growsWith: growsWith ?? (GROWS_WITH_NODES.test(name) ? 'nodes' : FIXED.test(name) ? 'nothing' : 'pods'),
+        isFinished,
+        most,
         count: () => count,
-        valueBytes: (read) => (isVaried ? read(bytes) : bytes.value),
+        valueBytes: (read) => (isVaried ? read(shared) * (bytes.value / shared.value) : bytes.value),
         sizeSigma,
         keptShare,
         writeFactor: writeBytes && writeBytes / bytes.value,
         updatesPerS: times(updatesPerS, known?.updatesPerS),
         createsPerS: times(createsPerS, known?.createsPerS),
       };
-      return name === 'leases' ? { ...one, at: (nodes) => withMoreLeases(one, nodes - size.nodes) } : one;
+      return name === 'leases' && !growsWith ? { ...one, at: (nodes) => withMoreLeases(one, nodes - size.nodes) } : one;
     }),
   };
+  return observed.usualCluster ? onUsualCluster(cluster, observed.usualCluster) : withJobsMix(cluster);
 }
 
 /** Each node adds its own Lease. Those of leaders, which make most writes of a small cluster, stay as they are. */

@@ -6,27 +6,30 @@ import {
   bestOf,
   type DiskLoad,
   diskNeed,
-  grownLoad,
   isBeyond,
   lacksOf,
   MOST_DATABASE_BYTES,
   MOST_SAVED_S,
   mostGrowth,
   nearestLimit,
+  shortfalls,
   type SizeLimit,
+  withoutPass,
 } from '../judge/plan/index.ts';
+import { adviseQuota, bytesUnderQuota } from '../judge/quota.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
 import { BEYOND_LIMITS } from '../report/wording/disk-models.ts';
 import { formatShare } from '../results/run/index.ts';
-import { LOG_ENTRIES, logEntriesOf, scaled, type Cluster } from './cluster.ts';
-import { type Candidate, isVolume, offerOf, raised, type Sized, sizedFor } from './disks.ts';
-import { estimate, readValue, times } from './estimate.ts';
+import { grown, LOG_ENTRIES, logEntriesOf, scaled, type Cluster } from './cluster.ts';
+import { type Candidate, isVolume, offerOf, orderable, raised, type Sized, sizedFor } from './disks.ts';
+import { readValue } from './estimate.ts';
 import { hasAssumedSizes } from './jobs-fit.ts';
-import { databaseOf, logOf, needsOf, type Overhead } from './needs.ts';
+import { databaseSize, logOf, needsOf, type Overhead } from './needs.ts';
 import { stepsOf } from './steps.ts';
-import type { ClusterNeeds, Estimate, Offer } from './document.ts';
+import type { ClusterNeeds, Estimate } from './document.ts';
 
 export const USUAL_HORIZON = { months: 24, growthPerMonth: 0.02 };
+export const USUAL_GROWTH = (1 + USUAL_HORIZON.growthPerMonth) ** USUAL_HORIZON.months;
 /** The least that is planned for, because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
 export const USUAL_BURST_FACTOR = 3;
 
@@ -58,62 +61,66 @@ interface OrderOptions {
 }
 
 export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOptions): ClusterNeeds {
-  const { growth, disks, prices } = options;
-  // Memory is ordered for the version that needs most, unless the version is known.
-  const logEntries = cluster.logEntries ?? logEntriesOf('3.5');
-  const uses = needsOf({ ...cluster, logEntries }, overhead);
-  const databaseBytes = times(uses.databaseBytes, growth);
-  const quotaBytes = quotaRange(databaseBytes, cluster);
-  const today = diskLoadOf(cluster, uses, options.isStrict);
-  const loadAt = (factor: number): DiskLoad => ({
-    ...grownLoad(today, factor),
-    quotaBytes: quotaRange(times(uses.databaseBytes, factor), cluster).value,
-  });
-  const load = loadAt(growth);
-  const demand = { resizedLoad: resizedLoads(cluster, overhead, today), load, members: cluster.members, prices };
+  const { growth, disks, prices, isStrict } = options;
+  const last = grown(cluster, growth);
+  const databaseBytes = databaseSize(last, overhead);
+  const grownLoad = (factor: number): DiskLoad => diskLoadOf(grown(cluster, factor), overhead, isStrict);
+  const quotaFacts = {
+    ...cluster.present,
+    databaseBytes: bytesUnderQuota(databaseBytes),
+    isMeasured: isMeasured(cluster),
+  };
+  const load = { ...grownLoad(growth), wantedQuotaBytes: adviseQuota(quotaFacts).recommendedBytes };
+  const demand = { resizedLoad: resizedLoads(cluster, overhead, isStrict), load, members: cluster.members, prices };
   const hasPresent = disks.length === 1 && isVolume(disks[0]!);
   const volumes = disks.map((disk) => sizedFor(disk, load, hasPresent));
-  const present = hasPresent ? presentOf(volumes[0]!, loadAt, load) : undefined;
-  if (present?.lacks.some(({ isAssumed }) => !isAssumed)) volumes.push(...[raised(volumes[0]!, load) ?? []].flat());
+  const present = hasPresent ? presentOf(volumes[0]!, grownLoad, load) : undefined;
+  const larger = present?.lacks.some(({ isAssumed }) => !isAssumed) ? raised(volumes[0]!, load) : undefined;
+  if (larger) volumes.push(larger);
   const offers = volumes.map((disk) => offerOf(disk, demand));
   const [chosen, ...tied] = bestOf(offers);
   const volume = chosen ? volumes[offers.indexOf(chosen)] : hasPresent ? volumes[0] : undefined;
   const { sizeBytes, ...need } = diskNeed(load, volume?.savedS);
-  const needs = needsOf(cluster, overhead, (chosen?.mibPerS ?? need.mibPerS) * 2 ** 20);
-  const listBytes = growth * Math.max(...uses.kinds.map(({ count, valueBytes }) => count * valueBytes));
-  // The log in memory has a fixed number of entries, so it does not grow with the cluster.
-  const growingBytes = needsOf({ ...cluster, logEntries: 0 }, overhead).memoryBytes.value;
+  const diskBytesPerS = (chosen?.mibPerS ?? need.mibPerS) * 2 ** 20;
+  // Memory is ordered for the version that needs most, unless the version is known.
+  const uses = needsOf({ ...last, logEntries: cluster.logEntries ?? logEntriesOf('3.5') }, overhead, diskBytesPerS);
+  const listBytes = Math.max(...uses.kinds.map(({ count, valueBytes }) => count * valueBytes));
   const memoryFor = ({ memoryBytes }: typeof uses): number =>
-    memoryBytesFor(memoryBytes.value + (growth - 1) * growingBytes, databaseBytes.value, listBytes);
+    memoryBytesFor(memoryBytes.value, databaseBytes.value, listBytes);
   const machineMemoryBytes = memoryFor(uses);
-  const newerMemoryBytes = memoryFor(needsOf({ ...cluster, logEntries: LOG_ENTRIES }, overhead));
+  const newerMemoryBytes = memoryFor(needsOf({ ...last, logEntries: LOG_ENTRIES }, overhead));
   const cpus = cpusFor(need.burstWritesPerS, listBytes);
   // Each sync writes the last page of the WAL again.
-  const writtenBytesPerYear = growth * (uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES) * YEAR_S;
+  const writtenBytesPerYear = (uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES) * YEAR_S;
   const provider =
     options.provider ??
     (chosen && chosen.confidence !== 'measured' ? providerOf([chosen, ...tied].map(({ name }) => name)) : undefined);
   // What a volume must do within milliseconds, a machine need not sustain.
   const { iops, mibPerS } = diskNeed(load, MOST_SAVED_S);
   const machine = { iops, mibPerS, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
-  const limit = limitOf(cluster, uses.databaseBytes);
-  const volumeLimit =
-    disks.length === 1 ? volumeLimitOf(volumes[0]!, cluster, overhead, demand.resizedLoad) : undefined;
+  const volumeLimit = disks.length === 1 ? volumeLimitOf(volumes[0]!, cluster.nodes, demand.resizedLoad) : undefined;
+  // The settings may be pasted before the user's own volume is enlarged.
+  const holder = hasPresent ? volumes[0] : volume;
   const restsOnSizes = hasAssumedSizes(cluster) && databaseBytes.high > MOST_DATABASE_BYTES;
-  const now = diskNeed(loadAt(1), volume?.savedS);
+  const now = diskNeed({ ...grownLoad(1), wantedQuotaBytes: load.wantedQuotaBytes }, volume?.savedS);
   return {
     nodes: cluster.nodes,
     pods: cluster.pods,
-    ...needs,
-    quotaBytes,
+    ...needsOf(cluster, overhead, diskBytesPerS),
+    quotaBytes: quotaRange(databaseBytes, cluster),
     diskSizeBytes: sizeBytes,
     machineMemoryBytes,
-    disks: isBeyond(limit, growth) || restsOnSizes ? offers.map(withoutPass) : offers,
+    disks:
+      isBeyond(limitOf(last, databaseBytes), 1) || restsOnSizes
+        ? offers.map((offer) => withoutPass(offer, BEYOND_LIMITS))
+        : offers,
     order: {
       ...need,
       cpus: cpus.recommended,
       minimum: { ...need.minimum, cpus: cpus.minimum },
       disk: chosen?.name ?? null,
+      volume: chosen && volume && (orderable(volume, volume.sized) ?? volume).name,
+      quota: adviseQuota({ ...quotaFacts, volumeBytes: holder && holder.sized.sizeGiB * GIB }),
       today: { sizeBytes: now.sizeBytes, iops: now.iops, mibPerS: now.mibPerS },
       sustained: { iops, mibPerS },
       ...(present && { present }),
@@ -125,22 +132,29 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
       writtenBytesPerYear,
       ...(provider && { machine: machineOf(provider, machine, writtenBytesPerYear, chosen?.name) }),
       databaseBytes,
-      defragmentS: times(needs.defragmentS, growth),
-      restoreS: times(needs.restoreS, growth),
-      catchUpS: times(needs.catchUpS, growth),
-      guide: guideFor(load.writesPerS, growth * cluster.nodes),
+      defragmentS: uses.defragmentS,
+      restoreS: uses.restoreS,
+      catchUpS: uses.catchUpS,
+      guide: guideFor(load.writesPerS, last.nodes),
     },
   };
 }
 
-export function diskLoadOf(cluster: Cluster, uses: ReturnType<typeof needsOf>, isStrict?: boolean): DiskLoad {
+/** Whether its operators and their custom resources are counted. */
+function isMeasured({ leftOut, measured, otherBytes = 0 }: Cluster): boolean {
+  return leftOut === undefined || measured !== undefined || otherBytes > 0;
+}
+
+export function diskLoadOf(cluster: Cluster, overhead: Overhead, isStrict?: boolean): DiskLoad {
+  const { writes, bytes } = logOf(cluster);
+  const database = databaseSize(cluster, overhead);
   return {
-    writesPerS: uses.writesPerS.value,
-    walBytesPerS: uses.walBytesPerS.value,
+    writesPerS: writes(readValue),
+    walBytesPerS: bytes(readValue),
     pods: cluster.pods,
-    quotaBytes: quotaRange(uses.databaseBytes, cluster).value,
+    quotaBytes: quotaFor(bytesUnderQuota(database), cluster.present),
     burstFactor: Math.max(USUAL_BURST_FACTOR, cluster.burstFactor ?? 0),
-    databaseBytes: uses.databaseBytes.value,
+    databaseBytes: database.value,
     isStrict,
   };
 }
@@ -159,7 +173,7 @@ function presentOf(
     isSizeKnown: (disk.given?.sizeGiB ?? disk.volume?.sizeBytes) !== undefined,
     lacks,
     growthFactor: mostGrowth((factor) =>
-      lacksOf(disk, loadAt(factor), sizeBytes).every(({ isAssumed }) => isAssumed && mustChange),
+      shortfalls(disk, loadAt(factor), sizeBytes).every(({ isAssumed }) => isAssumed && mustChange),
     ),
   };
 }
@@ -169,42 +183,26 @@ export function limitOf({ nodes, pods, hasKubernetes = true }: Cluster, { value:
   return nearestLimit(hasKubernetes ? { nodes, pods, databaseBytes } : { nodes: 0, pods: 0, databaseBytes });
 }
 
-function withoutPass(offer: Offer): Offer {
-  return offer.verdict === 'pass' ? { ...offer, verdict: 'inconclusive', text: BEYOND_LIMITS } : offer;
-}
-
-/** Only the quota stays that of today. The disks of a plan ask for the same sizes. */
-function resizedLoads(cluster: Cluster, overhead: Overhead, today: DiskLoad): (factor: number) => DiskLoad {
+/** The disks of a plan ask for the same sizes. */
+function resizedLoads(cluster: Cluster, overhead: Overhead, isStrict?: boolean): (factor: number) => DiskLoad {
   const known = new Map<number, DiskLoad>();
-  const loadAt = (factor: number): DiskLoad => {
-    const other = scaled(cluster, factor);
-    const { writes, bytes } = logOf(other);
-    const databaseBytes = databaseOf(other, overhead)(readValue);
-    return { ...today, writesPerS: writes(readValue), walBytesPerS: bytes(readValue), pods: other.pods, databaseBytes };
+  return (factor) => {
+    if (!known.has(factor)) known.set(factor, diskLoadOf(scaled(cluster, factor), overhead, isStrict));
+    return known.get(factor)!;
   };
-  return (factor) => known.get(factor) ?? known.set(factor, loadAt(factor)).get(factor)!;
 }
 
 /** A size that the name leaves open is no limit. It searches among numbers of nodes, so that every start tries the same clusters. */
 function volumeLimitOf(
   disk: Sized,
-  cluster: Cluster,
-  overhead: Overhead,
+  nodes: number,
   resizedLoad: (factor: number) => DiskLoad,
 ): ClusterNeeds['order']['volumeLimit'] {
-  const unit = cluster.nodes || 1;
-  const lacksAt = (size: number): ReturnType<typeof lacksOf> => {
-    const quota = quotaRange(estimate(databaseOf(scaled(cluster, size / unit), overhead)), cluster);
-    return lacksOf(
-      disk,
-      { ...resizedLoad(size / unit), quotaBytes: quota.value },
-      (disk.given?.sizeGiB ?? Infinity) * GIB,
-    );
-  };
-  let first: ReturnType<typeof lacksOf>[number] | undefined;
+  const unit = nodes || 1;
+  let first: ReturnType<typeof shortfalls>[number] | undefined;
   // The search ends between the last size that is carried and the last that is not.
   const most = mostGrowth((size) => {
-    const [lack] = lacksAt(size);
+    const [lack] = shortfalls(disk, resizedLoad(size / unit), (disk.given?.sizeGiB ?? Infinity) * GIB);
     first = lack ?? first;
     return lack === undefined;
   });
@@ -215,12 +213,7 @@ function guideFor(writesPerS: number, nodes: number): (typeof GUIDE)[number] {
   return GUIDE.find((one, i) => nodes <= one.nodes && writesPerS < (GUIDE_REQUESTS_PER_S[i] ?? 0)) ?? GUIDE.at(-1)!;
 }
 
-/** A quota costs nothing until it is used, so it covers the high end of the estimate, as far as etcd's recommended maximum does. */
-export function bytesUnderQuota({ value, high }: Estimate): number {
-  return Math.max(value, Math.min(high, MOST_DATABASE_BYTES - 1));
-}
-
-export function quotaRange(database: Estimate, { present }: Cluster): Estimate {
+function quotaRange(database: Estimate, { present }: Cluster): Estimate {
   return {
     value: quotaFor(bytesUnderQuota(database), present),
     low: quotaFor(database.low, present),

@@ -2,21 +2,20 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { providerOf, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS, plannedTimeouts } from '../judge/index.ts';
-import { pasteText, type SettingFormat } from '../report/wording/settings-text.ts';
 import { type DiskLoad, isBeyond, MOST_DATABASE_BYTES } from '../judge/plan/index.ts';
-import { formatBytes, formatMs, formatNumber } from '../results/run/index.ts';
+import { formatBytes, formatMs, formatNumber, formatSeconds } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertPlannable } from './bounds.ts';
-import { chosenIn, presentIn } from './chosen.ts';
-import { EVENT_TTL_S, resized, usualCluster, type Cluster } from './cluster.ts';
+import { chosenIn, presentIn, verdictOf } from './chosen.ts';
+import { grown, resized, type Cluster, type Size } from './cluster.ts';
 import type { Candidate } from './disks.ts';
-import { times, type Input } from './estimate.ts';
+import { estimate, type Figure, type Input } from './estimate.ts';
 import { withObjects, type GivenObjects } from './given-objects.ts';
-import { carriedSize, curveOf, sizeAt } from './horizon.ts';
-import { jobsFit } from './jobs-fit.ts';
+import { carriedSize, curveOf, growthUntil, sizeAt } from './horizon.ts';
+import { hasAssumedSizes, jobsFit } from './jobs-fit.ts';
 import { withMeasuredSize } from './measured-size.ts';
-import { needsOf, type Overhead, overheadOf } from './needs.ts';
-import { diskLoadOf, limitOf, orderFor, quotaRange, USUAL_BURST_FACTOR, USUAL_HORIZON } from './order.ts';
+import { databaseOf, databaseSize, type Overhead, overheadOf } from './needs.ts';
+import { diskLoadOf, limitOf, orderFor, USUAL_BURST_FACTOR, USUAL_GROWTH, USUAL_HORIZON } from './order.ts';
 import { remediesFor } from './remedies.ts';
 import type { ClusterNeeds, Estimate, KindNeeds, Needs, Plan } from './document.ts';
 
@@ -36,7 +35,8 @@ export interface PlanOptions {
   /** How much the cluster grows in a month: 0.05 is 5 %. */
   readonly growthPerMonth: number;
   readonly nowMs: number;
-  readonly target?: { readonly nodes: number; readonly pods: number } | undefined;
+  readonly target?: Size | undefined;
+  readonly isJobDurationGiven?: boolean;
   /** How many times the load of this cluster a run has shown that etcd can stand: the highest rate that held, and the next one. */
   readonly provenLoad?: readonly [number, number] | undefined;
 }
@@ -62,41 +62,49 @@ export function makePlan(options: PlanOptions): Plan {
   const now = orderFor(cluster, overheadNow, ordering);
   if (!(now.databaseBytes.value > 0)) throw new UsageError(nothing);
   // Everything that is said about growth is said about the planned cluster, which may have more pods for each node.
-  const planned = target === undefined ? cluster : resized(cluster, target.nodes, target.pods);
+  const planned = target === undefined ? cluster : resized(cluster, target);
   const overhead = target === undefined ? overheadNow : overheadOf(planned);
   const then = target === undefined ? now : orderFor(planned, overhead, ordering);
-  const reaches = (share: number): Dates =>
-    datesOf(then.databaseBytes, share * then.quotaBytes.value, growthPerMonth, nowMs);
   const { currency, region, asOf, sources } = prices;
   const dayOf = (factor: number): string | null => dayOfGrowth(factor, growthPerMonth, nowMs);
-  const limit = limitOf(planned, then.databaseBytes);
-  const untilLimit = limit.needed / limit.measured;
+  const growthTo = (bytes: number): Estimate => growthUntil(planned, overhead, bytes, grown);
+  const reaches = (bytes: number): Dates => {
+    const { value, low, high } = growthTo(bytes);
+    return { value: dayOf(value), low: dayOf(low), high: dayOf(high) };
+  };
+  const limit = limitOf(grown(planned, ordering.growth), then.order.databaseBytes);
+  const untilLimit = limit.id === 'databaseBytes' ? growthTo(limit.needed).value : limit.needed / planned[limit.id];
   // The plan keeps a quota below etcd's largest only while the high end of the estimate stays under its alert.
   const alertBytes = quotaFullShare.value * then.quotaBytes.value;
-  const untilQuota = alertBytes < MOST_DATABASE_BYTES ? alertBytes / then.databaseBytes.high : Infinity;
-  const fit = jobsFit(cluster, overheadNow, then.quotaBytes.value);
+  const untilQuota = alertBytes < MOST_DATABASE_BYTES ? growthTo(alertBytes).low : Infinity;
+  const fit = jobsFit(planned, overhead, ordering.growth, [then.quotaBytes.value, then.order.quota!.recommendedBytes]);
+  const presentQuotaBytes = cluster.present?.quotaBytes;
   return {
     schemaVersion: 1,
     kind: 'plan',
-    verdict:
-      (presentIn(then) ?? chosenIn(then))?.verdict ??
-      (then.disks.every(({ verdict }) => verdict === 'fail') ? 'fail' : 'inconclusive'),
+    verdict: verdictOf(then),
     source,
     members: cluster.members,
-    ...(cluster.present && { presentQuotaBytes: cluster.present.quotaBytes ?? null }),
+    ...(cluster.present && { presentQuotaBytes: presentQuotaBytes ?? null }),
+    ...(presentQuotaBytes && { presentQuotaLasts: reaches(quotaFullShare.value * presentQuotaBytes) }),
+    mainAssumption: mainAssumption(planned, overhead, options.isJobDurationGiven),
     ...now,
     horizon: { from: dayAfter(nowMs, 0), until: dayAfter(nowMs, months), months },
     byMonth: Array.from({ length: months + 1 }, (_, month) => {
-      const { low, value, high } = times(then.databaseBytes, growthAfter(month));
+      const { low, value, high } = databaseSize(grown(planned, growthAfter(month)), overhead);
       return { month: dayAfter(nowMs, month).slice(0, 7), lowBytes: low, bytes: value, highBytes: high };
     }),
-    quotaReached: reaches(1),
-    alertReached: reaches(quotaFullShare.value),
+    quotaReached: reaches(then.quotaBytes.value),
+    alertReached: reaches(alertBytes),
     ...(then.order.present && {
       enoughUntil: dayOf(Math.min(then.order.present.growthFactor ?? Infinity, untilQuota, untilLimit)),
     }),
-    ...(isBeyond(limit, ordering.growth) && {
-      beyond: { figure: limit.id, most: limit.needed, day: dayOf(untilLimit)! },
+    ...(isBeyond(limit, 1) && {
+      beyond: {
+        figure: limit.id,
+        most: limit.needed,
+        day: dayOf(Math.min(untilLimit, ordering.growth)) ?? dayAfter(nowMs, months),
+      },
     }),
     ...(cluster.leftOut && { leftOut: cluster.leftOut }),
     ...(cluster.contents && { contents: cluster.contents }),
@@ -117,17 +125,28 @@ export function makePlan(options: PlanOptions): Plan {
 /** What a plan without growth orders for. */
 export function todaysLoad(given: Cluster): DiskLoad {
   assertPlannable({ cluster: given, disks: [], growthPerMonth: 0 });
-  const overhead = overheadOf(given);
-  const cluster = completed(given, [], overhead);
-  return diskLoadOf(cluster, needsOf(cluster, overhead));
+  return loadAfter(given, 1);
 }
 
-/** The quota of a plan with the usual growth and months. */
+/** The quota that the objects need in a plan with the usual growth and months. */
 export function usualQuotaBytes(given: Cluster): number {
+  return loadAfter(given, USUAL_GROWTH).quotaBytes;
+}
+
+function loadAfter(given: Cluster, growth: number): DiskLoad {
   const overhead = overheadOf(given);
-  const cluster = completed(given, [], overhead);
-  const growth = (1 + USUAL_HORIZON.growthPerMonth) ** USUAL_HORIZON.months;
-  return quotaRange(times(needsOf(cluster, overhead).databaseBytes, growth), cluster).value;
+  return diskLoadOf(grown(completed(given, [], overhead), growth), overhead);
+}
+
+/** The rate of jobs follows from their duration, which has no range, but can be a hundred times the default. */
+function mainAssumption(cluster: Cluster, overhead: Overhead, isDurationGiven = false): string | undefined {
+  const inputs: Figure[] = [];
+  const { value } = estimate(databaseOf(cluster, overhead), (figure) => inputs.push(figure));
+  const { durationS } = cluster.jobs ?? {};
+  const isMostlyJobs = databaseSize(resized(cluster, { jobs: 0 }), overhead).value < value / 2;
+  if (durationS && isMostlyJobs && !isDurationGiven && !hasAssumedSizes(cluster))
+    return `job duration of ${formatSeconds(durationS)}`;
+  return inputs.find(({ origin }) => origin === 'assumed')?.name;
 }
 
 /** The load that a run has shown, in relation to that of the planned cluster. */
@@ -172,11 +191,16 @@ function inputsOf({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] {
 
 /** In a cluster that exists, a value is only pasted if the present one is known. */
 function settingsOf({ present, settings = {} }: Cluster, needs: ClusterNeeds, rttMs: number): Plan['settings'] {
-  const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, chosenIn(needs)?.longestSyncMs ?? 0, settings);
+  const onlyDisk = needs.disks.length === 1 ? needs.disks[0] : undefined;
+  const { heartbeatMs, electionMs } = plannedTimeouts(
+    rttMs,
+    (presentIn(needs) ?? chosenIn(needs) ?? onlyDisk)?.longestSyncMs ?? 0,
+    settings,
+  );
   const all = [
     ['heartbeat-interval', heartbeatMs, settings.heartbeatIntervalMs],
     ['election-timeout', electionMs, settings.electionTimeoutMs],
-    ['quota-backend-bytes', needs.quotaBytes.value, present?.quotaBytes],
+    ['quota-backend-bytes', needs.order.quota!.recommendedBytes, present?.quotaBytes],
   ] as const;
   return all.map(([setting, recommended, current]) => ({
     setting,
@@ -185,19 +209,9 @@ function settingsOf({ present, settings = {} }: Cluster, needs: ClusterNeeds, rt
   }));
 }
 
-/** Today's database of a cluster of which only the size is known. */
-export function usualDatabaseBytes({ nodes, pods, members, compactEveryS }: Cluster): number {
-  const usual = { ...usualCluster({ nodes, pods, eventTtlS: EVENT_TTL_S }), members, compactEveryS };
-  return sizeAt(usual, overheadOf(usual), 1).value;
-}
-
-/** The timeouts and the quota of the plan, ready to paste. */
-export function planSettingsText({ settings }: Plan, format: SettingFormat): string {
-  return pasteText(settings, format);
-}
-
 const MONTH_MS = (365.25 / 12) * 86_400_000;
-const MOST_MONTHS = 120;
+/** Twice the longest plan. */
+const MOST_MONTHS = 240;
 
 /** Whole months are those of the calendar. */
 function dayAfter(nowMs: number, months: number): string {
@@ -212,11 +226,6 @@ function dayOfGrowth(factor: number, growthPerMonth: number, nowMs: number): str
   if (factor <= 1) return dayAfter(nowMs, 0);
   const months = Math.log(factor) / Math.log(1 + growthPerMonth);
   return months > 0 && months <= MOST_MONTHS ? dayAfter(nowMs, months) : null;
-}
-
-function datesOf(databaseBytes: Estimate, quotaBytes: number, growthPerMonth: number, nowMs: number): Dates {
-  const dateFor = (bytes: number): string | null => dayOfGrowth(quotaBytes / bytes, growthPerMonth, nowMs);
-  return { value: dateFor(databaseBytes.value), low: dateFor(databaseBytes.high), high: dateFor(databaseBytes.low) };
 }
 
 function largestOf({ kinds }: Needs): Plan['largest'] {

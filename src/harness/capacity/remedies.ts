@@ -1,6 +1,6 @@
 /** What makes a database smaller. */
-import { isWorthSaving } from '../judge/plan/index.ts';
-import { formatSeconds } from '../results/run/index.ts';
+import { type Remedy, worthwhile } from '../judge/plan/index.ts';
+import { remedyText } from '../report/wording/remedies.ts';
 import { EVENT_TTL_S, none, type Cluster, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { databaseOf, type Overhead } from './needs.ts';
@@ -21,39 +21,29 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
   const ttlS = eventTtlOf(cluster);
   const keptShare = Math.min(1, SHORTEST.eventTtlS / ttlS);
   const compactEveryS = Math.max(SHORTEST.compactEveryS, Math.ceil(cluster.compactEveryS / 2));
-  const unless = cluster.eventTtlS === undefined ? 'if they are kept longer' : `instead of ${formatSeconds(ttlS)}`;
-  const candidates: { readonly text: string; readonly after: Cluster; readonly isForAnyEtcd?: true }[] = [
+  const savedBy = (after: Cluster): number => before - bytesOf(after);
+  const withShorterTtl = changed('events', (kind) => ({ count: (read) => keptShare * kind.count(read) }));
+  const withFewerImages = changed('nodes', (kind) => ({
+    valueBytes: (read) => Math.min(kind.valueBytes(read), 8_000),
+  }));
+  const trimmed = changed(largest, (kind) => ({ valueBytes: (read) => 0.75 * kind.valueBytes(read) }));
+  const withoutEvents = changed('events', () => ({ count: none, createsPerS: none, updatesPerS: none }));
+  const all: Remedy[] = [
+    { id: 'free-unexplained', savesBytes: cluster.unexplained ? savedBy({ ...cluster, otherBytes: 0 }) : 0 },
     {
-      text: 'Compact and defragment, if what the objects do not explain is history or free pages',
-      isForAnyEtcd: true,
-      after: cluster.unexplained ? { ...cluster, otherBytes: 0 } : cluster,
+      id: 'shorter-event-ttl',
+      measured: cluster.eventTtlS,
+      needed: SHORTEST.eventTtlS,
+      savesBytes: savedBy(withShorterTtl),
     },
-    {
-      text: `Keep events for ${formatSeconds(SHORTEST.eventTtlS)} ${unless} (kube-apiserver --event-ttl=${SHORTEST.eventTtlS / 60}m)`,
-      after: changed('events', (kind) => ({ count: (read) => keptShare * kind.count(read) })),
-    },
-    {
-      text: `Compact every ${compactEveryS} s instead of every ${cluster.compactEveryS} s (kube-apiserver --etcd-compaction-interval=${compactEveryS}s)`,
-      after: { ...cluster, compactEveryS },
-    },
-    {
-      text: 'List fewer images in the status of each node (kubelet nodeStatusMaxImages: 10)',
-      after: changed('nodes', (kind) => ({ valueBytes: (read) => Math.min(kind.valueBytes(read), 8_000) })),
-    },
-    {
-      text: `Trim ${largest} by a quarter (long annotations, data that belongs elsewhere)`,
-      isForAnyEtcd: true,
-      after: changed(largest, (kind) => ({ valueBytes: (read) => 0.75 * kind.valueBytes(read) })),
-    },
-    {
-      text: 'Store events in a second etcd (kube-apiserver --etcd-servers-overrides=/events#https://HOST:2379)',
-      after: changed('events', () => ({ count: none, createsPerS: none, updatesPerS: none })),
-    },
+    { id: 'compact-sooner', needed: compactEveryS, savesBytes: savedBy({ ...cluster, compactEveryS }) },
+    { id: 'fewer-images', savesBytes: savedBy(withFewerImages) },
+    { id: 'smaller-objects', kind: largest, savesBytes: savedBy(trimmed) },
+    { id: 'move-events', savesBytes: savedBy(withoutEvents) },
   ];
-  return candidates
-    .filter(({ isForAnyEtcd }) => cluster.hasKubernetes !== false || isForAnyEtcd)
-    .map(({ text, after }) => ({ text, savesBytes: before - bytesOf(after) }))
-    .filter(({ savesBytes }) => isWorthSaving(savesBytes, before));
+  return worthwhile(all, before)
+    .filter(({ id }) => cluster.hasKubernetes !== false || id === 'free-unexplained' || id === 'smaller-objects')
+    .map((remedy) => ({ id: remedy.id, text: remedyText(remedy, undefined), savesBytes: remedy.savesBytes }));
 }
 
 /** No source tells the flag, but few events for their rate show that it is below the default. */

@@ -117,6 +117,9 @@ export function splitFlag(word: string): { flag: string; isNegated: boolean; val
 function unknownFlag(word: string, flags: ReadonlyMap<string, Option>, command: string): UsageError {
   // What follows the name may be a password.
   const typed = word.split(/[=:\s]/)[0]!;
+  if (/^--(zones?|regions?)$/.test(typed) && flags.has('--peer-rtt-ms')) {
+    return new UsageError(`unknown flag ${typed}: give the round trip between the members, as in --peer-rtt-ms 2`);
+  }
   const meant = nearest(typed, [...flags.keys()]);
   const hint = meant === undefined ? `see etcdmark ${command} --help` : `did you mean ${meant}?`;
   return new UsageError(`unknown flag ${typed}: ${hint}`);

@@ -50,7 +50,8 @@ export const DISTRIBUTIONS: Readonly<Record<DistributionId, Distribution>> = {
     settingsFormat: 'kubeadm-v1beta4',
     settingsFile: '/etc/kubernetes/manifests/etcd.yaml',
     certificates: {
-      mark: /\/kubernetes\/pki\/etcd\//,
+      // Kubespray has kubeadm keep them in ssl/.
+      mark: /\/kubernetes\/(pki|ssl)\/etcd\//,
       folder: '/etc/kubernetes/pki/etcd',
       caCert: /^ca\.crt$/,
       cert: [/^healthcheck-client\.crt$/, /^server\.crt$/],

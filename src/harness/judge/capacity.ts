@@ -1,29 +1,25 @@
 /** Quota, compaction retention and snapshot count, which depend on how much the cluster writes. */
 import type { Case } from './evidence.ts';
-import { QUOTA_BY_SIZE, quotaFor } from './quota.ts';
+import { adviseQuota, quotaFor, type QuotaAdvice } from './quota.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
-const { quotaMax, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
+const { quotaFullShare, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
 
 export type CapacityGround =
-  | Ruling<'no-cluster' | 'apiserver-compacts' | 'without-kubernetes'>
+  | Ruling<'apiserver-compacts' | 'without-kubernetes'>
   | Ruling<'no-count' | 'trims-log' | 'short-log' | 'frequent-snapshots'>
-  | Ruling<'over-maximum' | 'planned-quota' | 'present-size' | 'lasting-load', { measured: number }>
+  | Ruling<'planned-quota' | 'present-size' | 'lasting-load', { measured: number }>
+  | Ruling<'quota', { advice: QuotaAdvice }>
   | Ruling<'write-rate' | 'long-log', { measured: number }>;
 
-/** `measured` is the quota of the plan, or the size of the database. */
-export type QuotaNeed = Ruling<'planned' | 'has', { needed: number; measured: number; isNearQuota: boolean }>;
+export type QuotaNeed = Ruling<'quota', { needed: number; advice: QuotaAdvice }>;
 
-type QuotaAdvice = SettingAdvice<'quota-backend-bytes', CapacityGround> & {
-  readonly need?: QuotaNeed;
-  /** Only if the size of the user's cluster is unknown. */
-  readonly cases?: typeof QUOTA_BY_SIZE;
-};
+type QuotaSetting = SettingAdvice<'quota-backend-bytes', CapacityGround> & { readonly need: QuotaNeed };
 
 export type CapacityAdvice =
-  | QuotaAdvice
+  | QuotaSetting
   | (SettingAdvice<'auto-compaction-retention', CapacityGround> & { readonly isByRevision: boolean })
   | SettingAdvice<'snapshot-count', CapacityGround>;
 
@@ -31,31 +27,34 @@ export function capacity(context: Case): CapacityAdvice[] {
   return [quota(context), retention(context), snapshotCount(context)];
 }
 
-/** The user's cluster decides: its plan, or the database that it has. A test load ends, so its size orders nothing. */
-function quota({ run, facts }: Case): QuotaAdvice {
-  const id = 'quota-backend-bytes';
-  const { isQuotaRaised } = run.target.fill ?? run.target;
-  const current = isQuotaRaised ? null : (run.target.settings?.quotaBackendBytes ?? null);
-  const { plannedQuotaBytes: plannedBytes = 0, expectedDbBytes } = facts;
-  const fileBytes = (run.target.kind === 'endpoints' && run.server.dbSizeBytes) || 0;
-  const lasting: CapacityGround[] = expectedDbBytes ? [{ id: 'lasting-load', measured: expectedDbBytes }] : [];
-  if (plannedBytes === 0 && fileBytes === 0) {
-    return { id, ...compareValues(current, null), because: [{ id: 'no-cluster' }, ...lasting], cases: QUOTA_BY_SIZE };
-  }
-  const recommended = quotaFor(0, { fileBytes, quotaBytes: Math.max(current ?? 0, plannedBytes) });
-  const forFile = fileBytes && Math.min(recommended, quotaFor(fileBytes));
-  const isNearQuota = current !== null && fileBytes < current && current < recommended;
-  const need: QuotaNeed =
-    plannedBytes >= forFile
-      ? { id: 'planned', needed: plannedBytes, measured: plannedBytes, isNearQuota: false }
-      : { id: 'has', needed: forFile, measured: fileBytes, isNearQuota };
-  const usual = Math.max(plannedBytes, quotaFor(fileBytes));
-  const because: (CapacityGround | false)[] = [
-    usual > quotaMax.value && { id: 'over-maximum', measured: usual },
-    plannedBytes > 0 && { id: 'planned-quota', measured: plannedBytes },
-    fileBytes > 0 && { id: 'present-size', measured: fileBytes },
-  ];
-  return { id, ...compareValues(current, recommended), because: [...because.filter((one) => !!one), ...lasting], need };
+/** It must hold the plan of the user's cluster, the present file, and the tested load if that goes on. */
+function quota({ run, facts }: Case): QuotaSetting {
+  const { target, server, cluster, disk } = run;
+  const quotaBytes = (target.fill ?? target).isQuotaRaised ? undefined : target.settings?.quotaBackendBytes;
+  const { plannedQuotaBytes = 0, expectedDbBytes = 0, horizon } = facts;
+  const fileBytes = (target.kind === 'endpoints' && server.dbSizeBytes) || 0;
+  const advice = adviseQuota({
+    databaseBytes: Math.max(horizon?.dbBytes ?? expectedDbBytes, quotaFullShare.value * plannedQuotaBytes - 1),
+    isMeasured: fileBytes > 0 || (target.snapshot ?? cluster?.databaseBytes) !== undefined,
+    volumeBytes: disk?.database?.roomBytes,
+    fileBytes,
+    quotaBytes,
+  });
+  const sizes = [
+    { id: 'planned-quota', measured: plannedQuotaBytes },
+    { id: 'present-size', measured: fileBytes },
+    { id: 'lasting-load', measured: expectedDbBytes },
+  ] as const;
+  const values = compareValues(quotaBytes ?? null, advice.recommendedBytes);
+  // No quota helps until the volume grows or the database shrinks.
+  const isStuck = values.answer === 'keep' && advice.neededBytes > advice.recommendedBytes;
+  return {
+    id: 'quota-backend-bytes',
+    ...values,
+    ...(isStuck && { answer: 'cannot tell' }),
+    because: [{ id: 'quota', advice }, ...sizes.filter(({ measured }) => measured > 0)],
+    need: { id: 'quota', needed: advice.neededBytes, advice },
+  };
 }
 
 /** For members whose quota a load has filled: one that this load does not fill, however long it runs. */

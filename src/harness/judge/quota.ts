@@ -1,15 +1,8 @@
-/** Which quota a database needs. */
+/** Which quota a database needs, and which one to set. */
+import { quotaWithin } from './disk/volume.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
-/**
- * The quota that fits a cluster with up to so many nodes. Source: what `plan --nodes N` orders with its usual pods, objects and growth
- * for a round number of nodes.
- */
-export const QUOTA_BY_SIZE: readonly { readonly nodes: number; readonly quotaBytes: number }[] = [
-  { nodes: 500, quotaBytes: 2 * 2 ** 30 },
-  { nodes: 1000, quotaBytes: 4 * 2 ** 30 },
-  { nodes: 2000, quotaBytes: 8 * 2 ** 30 },
-];
+const GIB = 2 ** 30;
 
 /** What is known of an etcd that exists. */
 export interface PresentDatabase {
@@ -35,4 +28,57 @@ export function quotaFor(neededBytes: number, { fileBytes = 0, quotaBytes = 0 }:
 
 export function isNearQuota(fileBytes: number, quotaBytes: number, { quotaFullShare } = DEFAULT_THRESHOLDS): boolean {
   return quotaBytes > 0 && fileBytes >= quotaBytes * quotaFullShare.value;
+}
+
+/** A quota costs nothing until it is used, so it covers the high end of an estimate, as far as etcd's recommended maximum does. */
+export function bytesUnderQuota({ value, high }: Readonly<Record<'value' | 'high', number>>): number {
+  const { quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
+  return Math.max(value, Math.min(high, quotaFullShare.value * quotaMax.value - 1));
+}
+
+export interface QuotaFacts extends PresentDatabase {
+  /** The database that the quota must hold. */
+  readonly databaseBytes: number;
+  /** Whether that includes operators and their custom resources. */
+  readonly isMeasured: boolean;
+  readonly volumeBytes?: number | undefined;
+}
+
+/** What decided the quota to set. */
+export const QUOTA_REASONS = ['objects', 'operators', 'volume', 'maximum'] as const;
+
+export type QuotaAdvice = {
+  readonly id: (typeof QUOTA_REASONS)[number];
+  /** The quota for the counted objects. */
+  readonly neededBytes: number;
+  readonly recommendedBytes: number;
+  /** The largest quota for which the volume has room, if its size is known. */
+  readonly heldBytes?: number | undefined;
+};
+
+/**
+ * A full quota stops a cluster, and room costs little. So a cluster whose operators were not measured gets the largest quota that etcd
+ * recommends, as far as its volume holds that. A present quota is never lowered, and a present file always fits.
+ */
+export function adviseQuota({ databaseBytes, isMeasured, volumeBytes, ...present }: QuotaFacts): QuotaAdvice {
+  const { quotaDefault, quotaMax } = DEFAULT_THRESHOLDS;
+  const { fileBytes = 0, quotaBytes } = present;
+  const forObjects = quotaFor(databaseBytes, present);
+  const wanted = isMeasured ? forObjects : Math.max(forObjects, quotaMax.value);
+  const maxBytes = Math.max(quotaMax.value, quotaFor(0, present));
+  const heldBytes = volumeBytes && Math.max(0, Math.floor(quotaWithin(volumeBytes) / GIB) * GIB);
+  const minBytes = Math.max(
+    quotaBytes ?? quotaDefault.value,
+    fileBytes < (quotaBytes ?? quotaDefault.value) ? 0 : quotaFor(fileBytes),
+  );
+  const allowed = Math.min(wanted, maxBytes);
+  const recommendedBytes = Math.max(minBytes, Math.min(allowed, heldBytes ?? Infinity));
+  const figures = {
+    neededBytes: Math.min(forObjects, quotaFor(databaseBytes, { fileBytes })),
+    recommendedBytes,
+    heldBytes,
+  };
+  if (forObjects > maxBytes) return { id: 'maximum', ...figures };
+  if (allowed > (heldBytes ?? Infinity)) return { id: 'volume', ...figures };
+  return { id: wanted > forObjects ? 'operators' : 'objects', ...figures };
 }

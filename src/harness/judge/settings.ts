@@ -20,3 +20,8 @@ export function compareValues(current: number | null, recommended: number | null
   const answer = current === null ? 'set' : current === recommended ? 'keep' : 'change';
   return { answer: recommended === null ? 'cannot tell' : answer, current, recommended };
 }
+
+/** What was measured needs more than etcd's default, and the setting is not known to have that. */
+export function mustBeRaised({ setting, answer, need }: Recommendation): boolean {
+  return (answer === 'change' || answer === 'set') && (need?.value ?? 0) > (RAISED_ONLY[setting] ?? Infinity);
+}

@@ -9,6 +9,9 @@ import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 const { heartbeatDefault, heartbeatPerRttMin, electionDefault, electionMax } = DEFAULT_THRESHOLDS;
 const { electionPerRtt, electionPerHeartbeat, electionPerStall, keptElectionPerStall } = DEFAULT_THRESHOLDS;
 
+/** With a longer one, etcd accepts no election timeout. */
+const MAX_HEARTBEAT_MS = electionMax.value / electionPerHeartbeat.value;
+
 /** The usual distances between members, as the names of their round trips among the thresholds. */
 const DISTANCES = ['rttInOneZone', 'rttAcrossZones', 'rttAcrossRegions'] as const;
 export type Distance = (typeof DISTANCES)[number];
@@ -139,7 +142,7 @@ export function plannedTimeouts(rttMs: number, syncMs: number, settings: Setting
 /** The round trip, but at least etcd's default. A present value that is long enough is kept: distributions choose longer ones on purpose. */
 function recommendHeartbeat(rttMs: number, { heartbeatIntervalMs: current }: Settings): number {
   if (current !== undefined && current >= rttMs * heartbeatPerRttMin.value) return current;
-  return Math.max(heartbeatDefault.value, roundUp(rttMs, 10));
+  return Math.min(Math.max(heartbeatDefault.value, roundUp(rttMs, 10)), MAX_HEARTBEAT_MS);
 }
 
 function heartbeatNeed(rttMs: number | undefined, settings: Settings): TimeoutNeed {
@@ -180,7 +183,24 @@ function leastElection(heartbeatMs: number, rttMs: number, syncMs: number, perSt
     { id: 'stall', measured: syncMs, needed: (heartbeatMs + syncMs) * perStall },
   ];
   const largest = needs.reduce((most, one) => (one.needed > most.needed ? one : most));
-  return { ...largest, needed: Math.min(roundUp(largest.needed, 100), electionMax.value) };
+  return { ...largest, needed: inHeartbeats(largest.needed, heartbeatMs) };
+}
+
+/** etcd rounds its election timeout down to whole heartbeats. Source: ElectionTicks in server/embed/config.go. */
+function inHeartbeats(electionMs: number, heartbeatMs: number): number {
+  return Math.min(roundUp(electionMs, heartbeatMs), heartbeatMs * Math.floor(electionMax.value / heartbeatMs));
+}
+
+/** The advised timeouts for a distribution, whose defaults are never lowered. */
+export function withDefaults(advised: Timeouts, defaults: Timeouts): Timeouts {
+  const heartbeatMs = Math.min(Math.max(advised.heartbeatMs, defaults.heartbeatMs), MAX_HEARTBEAT_MS);
+  // Below the default heartbeat, only a stall asks for more than the default timeout. A longer heartbeat adds to that stall.
+  const addedMs = electionPerStall.value * Math.max(0, heartbeatMs - advised.heartbeatMs);
+  const neededMs = advised.electionMs > defaults.electionMs ? advised.electionMs + addedMs : defaults.electionMs;
+  return {
+    heartbeatMs,
+    electionMs: inHeartbeats(Math.max(neededMs, electionPerHeartbeat.value * heartbeatMs), heartbeatMs),
+  };
 }
 
 function roundUp(value: number, step: number): number {

@@ -130,7 +130,7 @@ function load(nameOrFile: string, size: ClusterSize, set: ProfileSettings['param
     try {
       const composed = forSize(profile, size);
       assertProfileLimits(composed, nameOrFile);
-      return composed;
+      return nameOrFile === STEADY_PROFILE ? asUsualCluster(composed) : composed;
     } catch (error) {
       if (set === undefined || !(error instanceof MistakeError)) throw error;
       // The user cannot change a line of a shipped profile.
@@ -156,7 +156,12 @@ function forSize(profile: Profile, size: ClusterSize): Profile {
     sources: steady.sources.filter(isNeeded),
     watches: steady.watches.filter(isNeeded),
   };
-  return withSteadyLoad(composed, composeProfile(rest, shipped, size));
+  const background = composeProfile(rest, shipped, size);
+  return withSteadyLoad(composed, own.size === 0 ? asUsualCluster(background) : background);
+}
+
+function asUsualCluster(steady: Profile): Profile {
+  return { ...steady, usualObjects: Object.keys(steady.objects) };
 }
 
 /** All mistakes of a profile, each with its line. Empty if only `loadProfile` can tell what is wrong. */

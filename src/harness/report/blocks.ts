@@ -82,6 +82,8 @@ export interface AnswerBlock {
   readonly lead?: string;
   /** Puts the verdict as a word before a text that does not start with Yes or No. */
   readonly namesVerdict?: boolean;
+  /** Nothing was tested, so the badge of a page must not say that it passed. */
+  readonly isComputed?: boolean;
   readonly partial?: boolean | undefined;
   readonly second?: Item | undefined;
   /** What was measured, and where. */

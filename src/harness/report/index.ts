@@ -14,3 +14,4 @@ export { renderAssessmentJUnit, renderGateJUnit } from './junit.ts';
 export { showProgress, type Progress } from './progress.ts';
 export { render, renderText, type RenderOptions } from './render.ts';
 export type { Result, ResultOf } from './result.ts';
+export { planSettingsText, settingsWarning } from './describe/plan-settings.ts';

@@ -50,7 +50,8 @@ type Written = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudge
     plan: string | ResultOf<'plan'>;
     disk: string | Probe | readonly (string | Probe)[];
   } & Record<'label' | 'set' | 'object' | 'limit' | 'prometheusHeader', Named> & {
-    whatIf: string | Optional<{ nodes: number; pods: number }>;
+    whatIf: string | Optional<{ nodes: number; pods: number; jobs: number }>;
+    quota: number | string;
   };
 
 type NameOf<Key> = Key extends keyof Names ? Names[Key] : Key;

@@ -30,7 +30,7 @@ import {
 import { controlOptions, withControl } from '../cluster/control/index.ts';
 import { modelFromProbe } from '../probe/index.ts';
 import type { LoadObjects, Run, StatedCluster } from '../results/run/index.ts';
-import { loadProfile, profileNames } from '../runner/index.ts';
+import { loadProfile, loadProfiles, profileNames } from '../profiles/load.ts';
 import { loadRun } from '../store/read-result.ts';
 import { fitProfile, type Profile } from '../workload/index.ts';
 import { progressByShare } from '../results/progress.ts';
@@ -221,7 +221,10 @@ export function describedRun(run: Run, compactEveryS?: number): Described {
   return {
     source: `From the run of ${profile.name} on ${run.startedAt.slice(0, 10)}`,
     stated: run.cluster,
-    cluster: clusterOfRun(run, facts?.objects ?? objectsByCommand(run), compactEveryS),
+    cluster: withGivenSize(
+      clusterOfRun(run, storedObjects(run), compactEveryS),
+      target.snapshot ? undefined : (run.cluster?.databaseBytes ?? target.fill?.sizeBytes),
+    ),
     version: target.kind === 'bundled' ? undefined : target.version,
     peerRttMs: facts?.peerRtt?.meanMs,
     disk: disk && modelFromProbe(disk, disk.path),
@@ -229,9 +232,11 @@ export function describedRun(run: Run, compactEveryS?: number): Described {
   };
 }
 
-/** Earlier releases stored only the name of the profile, and its size in the command line. */
-function objectsByCommand({ profile: { name, scale }, command, total }: Run): LoadObjects {
+/** Earlier releases did not tell a load from its cluster, and the first stored only the command line. */
+function storedObjects({ profile: { name, scale }, command, total, facts, cluster }: Run): LoadObjects {
+  if (facts?.objects?.parts) return facts.objects;
   if (!profileNames().includes(name) || /\.ya?ml\b/.test(command)) {
+    if (facts?.objects) return facts.objects;
     throw new UsageError(
       `--run: this run does not hold the objects of its profile ${name}: use --profile with its file, or run it again`,
     );
@@ -240,8 +245,11 @@ function objectsByCommand({ profile: { name, scale }, command, total }: Run): Lo
     const typed = new RegExp(`${flag}[= ]'?([^\\s']+)`).exec(command)?.[1];
     return typed === undefined ? undefined : Number(typed) || parseQuantity(typed, COUNT, flag);
   });
-  // In those releases, --nodes left the pods as they were.
+  // In the first releases, --nodes left the pods as they were.
   const usualPods = nodes && loadProfile(name).cluster.pods;
-  const profile = fitProfile(loadProfile(name, { nodes, pods: pods ?? usualPods, ...scale }), { rateScale });
+  const size = cluster ? { nodes: cluster.nodes, pods: cluster.pods } : { nodes, pods: pods ?? usualPods, ...scale };
+  const profile = fitProfile(loadProfiles([name], { ...size, parameters: cluster?.parameters ?? {} })[0]!, {
+    rateScale,
+  });
   return objectsOf(profile, { reachedPerS: total.ratePerS });
 }

@@ -1,10 +1,8 @@
 /** The options of a plan. */
-import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
 import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
-import { USUAL_HORIZON, type GivenObjects } from '../capacity/index.ts';
-import { formatBytes } from '../results/run/index.ts';
+import { USUAL_HORIZON, type GivenObjects, type Size } from '../capacity/index.ts';
 import {
   bytes,
   grouped,
@@ -36,11 +34,6 @@ const objects: Kind<GivenObjects> = {
       );
     }
     const valueBytes = bytes.parse(valueSize, flag);
-    if (valueBytes > DEFAULT_MAX_REQUEST_BYTES) {
-      throw new UsageError(
-        `${flag}: etcd refuses an object over ${formatBytes(DEFAULT_MAX_REQUEST_BYTES)}: write the size of one of the ${name}, not of all`,
-      );
-    }
     return {
       name: name.toLowerCase(),
       count: wholeNumber(0, Number.MAX_SAFE_INTEGER).parse(count, flag),
@@ -51,12 +44,12 @@ const objects: Kind<GivenObjects> = {
 };
 
 /** `nodes=5000,pods=150000` */
-const target: Kind<{ readonly nodes?: number; readonly pods?: number }> = {
-  placeholder: 'nodes=N,pods=N',
+const target: Kind<Size> = {
+  placeholder: 'nodes=N,pods=N,jobs=N',
   parse: (value, flag) => {
-    const parts = splitList(value).map((part) => /^(nodes|pods)\s*=(.+)$/i.exec(part));
+    const parts = splitList(value).map((part) => /^(nodes|pods|jobs)\s*=(.+)$/i.exec(part));
     if (parts.includes(null)) {
-      throw new UsageError(`${flag}: '${value}' is not a size: write nodes=5000,pods=150000`);
+      throw new UsageError(`${flag}: '${value}' is not a size: write nodes=5000,pods=150000 or jobs=500`);
     }
     return Object.fromEntries(parts.map((part) => [part![1]!.toLowerCase(), objectCount.parse(part![2]!, flag)]));
   },
@@ -97,6 +90,11 @@ export const PLAN_OPTIONS = {
     'One kind of objects: their number, the size of one, and the writes to all; alone, an etcd without Kubernetes',
   ),
   whatIf: option('--what-if', target, 'Also plan for this size of the same cluster'),
+  quota: option(
+    '--quota',
+    bytes,
+    'The quota that etcd has, such as 2GiB: how long it lasts, and whether the volume holds it',
+  ),
   growth: option(
     '--growth',
     percent,

@@ -1,4 +1,5 @@
 /** What an etcd needs for a cluster of a given size, and which disks carry it. */
+import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
@@ -10,17 +11,18 @@ import {
   makePlan,
   PODS_PER_NODE,
   USUAL_HORIZON,
-  usualDatabaseBytes,
+  isOnlyLoad,
+  onUsualCluster,
   type Candidate,
   type Cluster,
   type Input,
-  type Plan,
+  type Size,
   plannedSize,
 } from '../capacity/index.ts';
 import { readModel } from '../cluster/index.ts';
 import { modelFromProbe } from '../probe/index.ts';
 import type { ResultOf } from '../report/index.ts';
-import { clusterField, formatBytes, formatSeconds, formatShare } from '../results/run/index.ts';
+import { clusterField, formatBytes, formatSeconds, formatShare, type StatedCluster } from '../results/run/index.ts';
 import { paceOf } from '../workload/index.ts';
 import { commandText, type TaskContext } from './context.ts';
 import { describedCluster, plannedLoad, withGivenSize, withOneSource } from './plan-cluster.ts';
@@ -33,7 +35,8 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
   const named = namedDisks(args, context);
   const prices = args.prices === undefined ? undefined : readPrices(args.prices);
   const load = plannedLoad(args, context);
-  const { cluster, disk, ...known } = await describedCluster(args, load?.profile, context);
+  const { disk, ...known } = await describedCluster(args, load?.profile, context);
+  const cluster = withNodes(known.cluster, args);
   const stated = { ...known.stated, ...definedOf(statedCluster(args, load ? [load.profile] : [])) };
   const growthPerMonth = args.growth ?? known.growthPerMonth ?? USUAL_HORIZON.growthPerMonth;
   const version = args.etcdVersion ?? known.version ?? '3.6 (the recommended memory also covers 3.5)';
@@ -50,6 +53,7 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     ...known,
     cluster: {
       ...withGivenSize(cluster, args.databaseBytes),
+      ...(args.quota && { present: { ...cluster.present, quotaBytes: args.quota } }),
       inputs,
       members: args.members ?? cluster.members,
       ...(args.etcdVersion !== undefined && { logEntries: logEntriesOf(args.etcdVersion) }),
@@ -63,7 +67,8 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     isStrict: args.strictCommits,
     peerRttMs: args.peerRttMs ?? known.peerRttMs,
     nowMs: context.clock.wallMs(),
-    target: targetOf(cluster, args),
+    target: targetOf(cluster, args.whatIf, stated),
+    isJobDurationGiven: stated.parameters?.['job-duration'] !== undefined,
   });
   const planned = plannedSize(plan).disks.map(({ name }) => name);
   return {
@@ -71,9 +76,8 @@ export async function planTask(given: PlanArguments, context: TaskContext): Prom
     warnings: [
       ...plan.warnings,
       ...(prices ? unusedPrices(prices, planned) : []),
-      ...((args.run ?? (load && (stated.nodes ?? args.whatIf))) && !args.databaseBytes
-        ? smallerThanUsual(plan, cluster)
-        : []),
+      ...oversizedObjects(args),
+      ...(prices?.warnings ?? []),
     ],
     ...clusterField(stated, chosenIn(plan)?.syncP50Ms),
     ...(load && args.whatIf === undefined && { profile: load.name }),
@@ -100,19 +104,20 @@ function namedDisks({ disk, provider }: PlanArguments, { results }: TaskContext)
   });
 }
 
-/** Assumed: a smaller difference is within the range of either plan. */
-const MOST_UNEXPLAINED_SHARE = 0.1;
+function oversizedObjects({ object }: PlanArguments): string[] {
+  return object
+    .filter(({ valueBytes }) => valueBytes > DEFAULT_MAX_REQUEST_BYTES)
+    .map(
+      ({ name }) =>
+        `etcd refuses an object over ${formatBytes(DEFAULT_MAX_REQUEST_BYTES)} unless --max-request-bytes is raised. Check that you wrote the size of one of the ${name}, not of all.`,
+    );
+}
 
-/** A profile holds only the objects that its load touches. */
-function smallerThanUsual(plan: Plan, cluster: Cluster): string[] {
-  const { databaseBytes, nodes, pods, kinds } = plannedSize(plan);
-  // A learned profile and a backup have all objects of their cluster.
-  if (nodes === 0 || pods === 0 || cluster.otherBytes || kinds.some(({ name }) => name === 'configmaps')) return [];
-  const usualBytes = usualDatabaseBytes({ ...cluster, nodes, pods });
-  if (databaseBytes.value >= (1 - MOST_UNEXPLAINED_SHARE) * usualBytes) return [];
-  return [
-    `This load has a database of ${formatBytes(databaseBytes.value)}. With the usual Secrets, ConfigMaps, ReplicaSets and events, which it leaves out, a cluster of this size has ${formatBytes(usualBytes)}: plan with only --nodes ${nodes} --pods ${pods} for that.`,
-  ];
+/** A load has no nodes of its own, so --what-if asks about a usual cluster beneath it. */
+function withNodes(cluster: Cluster, { whatIf }: PlanArguments): Cluster {
+  if (!isOnlyLoad(cluster) || (whatIf?.nodes ?? whatIf?.pods) === undefined) return cluster;
+  const nodes = cluster.nodes || 1;
+  return onUsualCluster(cluster, { nodes, pods: PODS_PER_NODE * nodes });
 }
 
 function originOf(given: unknown, measured: unknown): Input['origin'] {
@@ -120,19 +125,30 @@ function originOf(given: unknown, measured: unknown): Input['origin'] {
 }
 
 /** Everything grows in proportion, so there must be something to begin with. */
-function targetOf(cluster: Cluster, { whatIf, ...args }: PlanArguments): Pick<Cluster, 'nodes' | 'pods'> | undefined {
+function targetOf(cluster: Cluster, whatIf: Size | undefined, stated: StatedCluster): Size | undefined {
   if (whatIf === undefined) return undefined;
   for (const name of ['nodes', 'pods'] as const) {
     if (whatIf[name] !== undefined && cluster[name] === 0) {
       throw new UsageError(`--what-if: this cluster has no ${name}, so nobody can tell what more ${name} would need`);
     }
   }
-  const { nodes = cluster.nodes } = whatIf;
-  const arePodsAssumed = args.nodes !== undefined && args.pods === undefined;
-  return { nodes, pods: whatIf.pods ?? (arePodsAssumed ? PODS_PER_NODE * nodes : cluster.pods) };
+  if (whatIf.jobs !== undefined && !cluster.kinds.some(({ growsWith }) => growsWith === 'jobs')) {
+    throw new UsageError(
+      '--what-if: this cluster has no CI jobs: describe those of today, as in --nodes 50 --set jobs=200',
+    );
+  }
+  const arePodsAssumed = stated.pods === undefined && (stated.nodes !== undefined || cluster.leftOut === 'operators');
+  return { pods: arePodsAssumed && whatIf.nodes ? PODS_PER_NODE * whatIf.nodes : undefined, ...whatIf };
 }
 
-export function candidateOf(name: string): Candidate {
+/** What people call the drives of a server. */
+const USUAL_NAMES = new Map([
+  ['nvme', 'nvme-plp'],
+  ['ssd', 'sata-ssd'],
+]);
+
+export function candidateOf(typed: string): Candidate {
+  const name = USUAL_NAMES.get(typed.trim().toLowerCase()) ?? typed;
   const model = readModel(name);
   return isModelFile(name) ? model : { ...model, given: productOf(name).given };
 }

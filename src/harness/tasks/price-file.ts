@@ -19,8 +19,8 @@ const PriceSchema = z
 
 const PriceFileSchema = z.strictObject({
   currency: z.string().min(1).default('USD'),
-  region: z.string().optional(),
-  asOf: z.union([z.string(), z.number().transform(String)]).optional(),
+  region: z.string().nullish(),
+  asOf: z.union([z.string(), z.number().transform(String)]).nullish(),
   disks: z.record(z.string(), PriceSchema),
 });
 
@@ -30,11 +30,21 @@ function plannedName(name: string): string {
   return name.trim().toLowerCase().replace('gib', 'GiB').replace('mib/s', 'MiB/s').replace('mb/s', 'MB/s');
 }
 
-export function readPrices(path: string): PriceList {
+export function readPrices(path: string): PriceList & { readonly warnings: readonly string[] } {
   const parsed = PriceFileSchema.safeParse(readUserYaml(path, '--prices'), { error: mistakeText });
   if (parsed.success) {
     const disks = Object.entries(parsed.data.disks).map(([name, price]) => [plannedName(name), price] as const);
-    return { ...parsed.data, disks: Object.fromEntries(disks), sources: [`Prices: ${path}`] };
+    const { currency, region, asOf } = parsed.data;
+    const empty = Object.entries({ region, asOf }).filter(([, value]) => value === null);
+    const warnings = empty.map(([key]) => `${path}: ${key} has no value, and is ignored.`);
+    return {
+      currency,
+      region: region ?? undefined,
+      asOf: asOf ?? undefined,
+      disks: Object.fromEntries(disks),
+      sources: [`Prices: ${path}`],
+      warnings,
+    };
   }
   const { path: at, message } = parsed.error.issues[0]!;
   throw new UsageError(

@@ -44,7 +44,7 @@ const fields = {
   /** Of a TaskRun or a WorkflowTaskResult. */
   taskSize: valueSize.optional(),
   /** From the end of a run to its deletion. */
-  keepFinished: DurationSchema.optional(),
+  keepFinished: z.preprocess(keptTime, DurationSchema).optional(),
 };
 
 export type JobsSource = RoundSource<'jobs', typeof fields>;
@@ -111,4 +111,16 @@ export function asPods(source: JobsSource): PodSource {
   const kinds = { object, ownerObject, eventObject, eventLease };
   const pods = { model: 'pod', name, arrivals, pace, ...kinds, ...writes, bindAfter, statusEvery, runFor: 0 } as const;
   return withLifeMs(pods, (1_000 * source.jobs) / arrivals.rate);
+}
+
+/** Zero needs no unit. Runs that stay for ever have no steady state to plan for. */
+function keptTime(typed: unknown, context: z.RefinementCtx): unknown {
+  if (typeof typed === 'string' && /^(never|forever|always)$/i.test(typed)) {
+    context.addIssue({
+      code: 'custom',
+      message:
+        'runs that are never deleted fill any quota: write the time between two clean-ups, such as 30d, or 0 to keep none',
+    });
+  }
+  return typed === 0 || typed === '0' ? '0s' : typed;
 }

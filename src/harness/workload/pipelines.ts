@@ -16,6 +16,8 @@ interface System {
   readonly taskWrites: number;
   readonly eventsPerTask: number;
   readonly keepsTasks: boolean;
+  /** The changes of a run within this time share one write. */
+  readonly batchMs?: number;
 }
 
 /**
@@ -43,6 +45,8 @@ const SYSTEMS = {
     taskWrites: 3,
     eventsPerTask: 12,
     keepsTasks: false,
+    // Source: DEFAULT_REQUEUE_TIME, in Argo's workflow/controller/rate_limiters.go.
+    batchMs: 10_000,
   },
 } as const satisfies Record<Pipelines['system'], System>;
 
@@ -83,7 +87,9 @@ export function withPipelines(profile: Profile, source: JobsSource, system: Pipe
       kind: { ...pod, resource: figures.runResource, size: runBytes },
       running: 1,
       perJob: 1,
-      writes: RUN_WRITES_BESIDE_TASKS + tasks * figures.runWritesPerTask,
+      writes:
+        RUN_WRITES_BESIDE_TASKS +
+        Math.min(tasks * figures.runWritesPerTask, figures.batchMs ? jobMs / figures.batchMs : Infinity),
     },
     {
       name: `${name}-task`,

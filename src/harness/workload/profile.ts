@@ -137,6 +137,8 @@ export type Profile = Omit<z.infer<typeof ProfileSchema>, 'whenSet'> & {
   readonly set?: Readonly<Record<string, string>>;
   /** The jobs of Tekton or Argo that some of the sources stand for. */
   readonly pipelines?: Pipelines;
+  /** The objects that stand for a usual cluster of the size in `cluster`. The others are a load on top of it. */
+  readonly usualObjects?: readonly string[];
 };
 export type WatchGroup = z.infer<typeof WatchSchema>;
 export type Action = z.infer<typeof ActionSchema>;

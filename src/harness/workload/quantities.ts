@@ -13,7 +13,7 @@ import {
 } from '../../common/base/units.ts';
 
 /** In milliseconds. */
-export const DurationSchema = withUnit('duration', DURATION_MS, 'ms, s, m, h', '10s');
+export const DurationSchema = withUnit('duration', DURATION_MS, 'ms, s, m, h, d', '10s');
 /** Per second. */
 export const RateSchema = withUnit('rate', RATE_PER_S, '/s, /min, /h', '200/s');
 /** In bytes. */

@@ -68,8 +68,7 @@ it.each([
   ['--nodes=3 --compaction-interval=1e300s', /1024 GiB/],
   ['--nodes=3 --database-size=1e300B', /1024 GiB/],
   ['--object=a=9e15:0B', /1024 GiB/],
-  ['--object=a=0:1e300B', /over 1\.5 MiB/],
-  ['--nodes=25 --object=workflows=600:8MB', /the size of one/],
+  ['--object=a=0:1e300B', /1024 GiB/],
   [Array.from({ length: 51 }, (_, i) => `--object=k${i}=1:1kB`).join(' '), /50 names/],
   ['--object=a=1:1B:1e9/s', /2,000,000 per second/],
 ])('refuses %s', async (flags, reason) => {

@@ -146,10 +146,10 @@ describe('a backup that was never compacted', () => {
 });
 
 describe('a workload profile', () => {
-  it('has Leases that grow with the nodes, and leaders that do not', () => {
+  it('of a quiet cluster stands for the usual objects of its size', () => {
     const { kinds } = observedCluster(observeProfile(loadProfile('steady-state')), { members: 3, compactEveryS: 300 });
     const growth = Object.fromEntries(kinds.map(({ name, growsWith }) => [name, growsWith]));
-    expect(growth).toMatchObject({ 'kube-node-lease': 'nodes', 'kube-system': 'nothing', pods: 'pods' });
+    expect(growth).toMatchObject({ leases: 'nodes', 'secrets and configmaps': 'pods', pods: 'pods' });
   });
 
   it('has the writes of its model, at the rate of its load', () => {

@@ -67,7 +67,7 @@ it('holds for the size of --what-if, and names that of today beside it', async (
 });
 
 it('says how to choose another disk if this one cannot be raised', async () => {
-  expect(await render(await planned('--nodes=400', '--disk=gp2:100GiB'), 'markdown')).toMatch(
+  expect(await render(await planned('--nodes=3000', '--disk=azure-p20'), 'markdown')).toMatch(
     /Replace it.*plan without/s,
   );
   expect(await render(RAISED, 'markdown')).not.toContain('plan without');

@@ -26,11 +26,11 @@ it.each([
   [TEKTON, []],
   [`${TEKTON} keep-finished=24h`, ['--nodes=300']],
   ['system=argo run-size=300kB', []],
-])('with %s %j, as many jobs as fit bring the database to the alert', async (set, more) => {
+])('with %s %j, as many jobs as fit can bring the database to the alert by the end of the plan', async (set, more) => {
   const [fit] = (await plan(`${set} jobs=200`, ...more)).jobsFit!.quotas;
-  const { databaseBytes } = await plan(`${set} jobs=${fit!.jobs}`, ...more);
+  const { order } = await plan(`${set} jobs=${fit!.leastJobs ?? fit!.jobs}`, ...more);
   expect(fit!.quotaBytes).toBe(2 * GIB);
-  expect(databaseBytes.value / (0.8 * 2 * GIB)).toBeCloseTo(1, 0.7);
+  expect(order.databaseBytes.high / (0.8 * 2 * GIB)).toBeCloseTo(1, 0.7);
 });
 
 it('tells what pruning wins', async () => {

@@ -75,7 +75,7 @@ it('refuses the disk of another provider', async () => {
 it('reads the name of a price in any case, and warns of a misspelt one', async () => {
   const prices = save('prices.yaml', 'disks: { GP3: { perGiB: 1 }, io-2: { perGiB: 1 } }');
   const { disks, warnings } = await planned('--nodes=1', '--disk=gp3,io2', '--prices', prices);
-  expect(disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([30, null]);
+  expect(disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([60, null]);
   expect(warnings).toEqual([expect.stringMatching(/price of io-2 .* write io2/)]);
 });
 
@@ -83,11 +83,6 @@ it('does not ask a single node for 3,000 IOPS, and claims no more nodes than Kub
   const { order, carries } = await planned('--nodes=1');
   expect([order.minimum!.iops < 1000, order.iops < 3000]).toEqual([true, true]);
   expect([carries.limit, carries.nodes.high]).toEqual(['kubernetes', expect.closeTo(5000)]);
-});
-
-it('says why a profile has a smaller database than a usual cluster of its size', async () => {
-  const { warnings } = await planned('--profile=steady-state', '--nodes=300', '--disk=gp3');
-  expect(warnings.join()).toMatch(/usual Secrets.* a cluster of this size has 2\d\d MiB/);
 });
 
 it.each([

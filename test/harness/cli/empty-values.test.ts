@@ -60,8 +60,7 @@ it.each<[string, unknown, (data: unknown) => unknown]>([
 });
 
 it('says that a value is empty, and takes none for a text', () => {
-  expect(() => prices({ ...PRICES, region: null })).toThrow('region: is empty');
-  expect(() => prices({ ...PRICES, asOf: null })).toThrow('asOf: is empty');
+  expect(() => prices({ ...PRICES, currency: null })).toThrow('currency: is empty');
   expect(() => profile({ schemaVersion: 1, name: 'a', description: null, phases: [] })).toThrow(
     'description: is empty',
   );

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type Plan, plannedNeeds } from '../../../src/harness/capacity/index.ts';
 import { COMMANDS } from '../../../src/harness/cli/program.ts';
-import { QUOTA_BY_SIZE } from '../../../src/harness/judge/quota.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
 import type { Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { plannedQuotaBytes } from '../../../src/harness/tasks/probed-load.ts';
@@ -114,10 +113,10 @@ describe('quota and size', () => {
     );
     const { sizeBytes } = plan.order.minimum!;
     expect([sizeOf(probe), sizeOf(disk!)]).toEqual([sizeBytes, sizeBytes]);
-    expect(new Set(runs.map(quotaOf))).toEqual(new Set([plan.quotaBytes.value]));
+    expect(new Set(runs.map(quotaOf))).toEqual(new Set([plan.order.quota!.recommendedBytes]));
   }
 
-  it('of probe --plan and assess --plan are those of the plan, whatever the test loads would fill', async () => {
+  it('of probe --plan and assess --plan are those of the plan', async () => {
     const plan = await planned('--nodes=20', '--disk=gp3');
     const path = join(folder, 'plan.json');
     writeFileSync(path, JSON.stringify(plan));
@@ -129,23 +128,17 @@ describe('quota and size', () => {
     const plan = await json<Plan>(['plan', '--disk=gp3'], env);
     expect(plan.quotaBytes.value).toBeGreaterThan(2 * 2 ** 30);
     await expectAsPlanned(plan, [], env);
-    expect(quotaOf(await json<Run>(['run', ...output], env))).toBe(plan.quotaBytes.value);
-  });
-
-  it('do not follow from the load that run is told to test', async () => {
-    const run = await json<Run>(['run', 'event-flood', '--nodes=20', ...output]);
-    expect(quotaOf(run)).toBe((await planned('--nodes=20', '--disk=gp3')).quotaBytes.value);
+    expect(quotaOf(await json<Run>(['run', ...output], env))).toBe(plan.order.quota!.recommendedBytes);
   });
 
   it.each([
-    ...QUOTA_BY_SIZE.map(({ nodes, quotaBytes }) => [`--nodes=${nodes}`, { nodes }, quotaBytes] as const),
-    ['--nodes=100 --pods=30000', { nodes: 100, pods: 30_000 }, undefined] as const,
-    ['--nodes=300 --database-size=3GB', { nodes: 300, databaseBytes: 3e9 }, undefined] as const,
-  ])('for %s are those of the plan', async (flags, cluster, listedBytes) => {
+    ['--nodes=1000', { nodes: 1000 }],
+    ['--nodes=100 --pods=30000', { nodes: 100, pods: 30_000 }],
+    ['--nodes=300 --database-size=3GB', { nodes: 300, databaseBytes: 3e9 }],
+  ])('for %s are those of the plan', async (flags, cluster) => {
     const { value } = (await planned(...flags.split(' '), '--disk=gp3')).quotaBytes;
     const none = { nodes: undefined, pods: undefined, databaseBytes: undefined, peerRttMs: undefined };
     expect(plannedQuotaBytes({ ...none, profile: [], set: [], ...cluster }, [])).toBe(value);
-    expect(listedBytes ?? value).toBe(value);
   });
 });
 

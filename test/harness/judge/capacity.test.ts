@@ -28,24 +28,22 @@ it('takes no database for nearly full whose quota is unknown', () => {
 });
 
 it.each([
-  [6.39, false],
-  [6.4, true],
-])('warns of the maximum quota at %d GiB: %s', (size, isWarned) => {
-  const [quota] = capacity({ run: server({ dbSizeBytes: size * GIB })(remote), facts: {} });
-  expect(quota!.because.some(({ id }) => id === 'over-maximum')).toBe(isWarned);
+  [1, undefined, 'keep'],
+  [1.7, undefined, 'change'],
+  [null, undefined, 'change'],
+  [1, 2, 'keep'],
+  [1, 4, 'change'],
+])('a running cluster with a file of %s GiB and a plan for %s: %s', (file, planned, answer) => {
+  const run = server({ dbSizeStartBytes: 0, dbSizeBytes: file && file * GIB })(remote);
+  expect(setting(run, 'quota-backend-bytes', { plannedQuotaBytes: planned && planned * GIB }).answer).toBe(answer);
 });
 
-it.each([
-  [1, undefined, 'cannot tell', 'keep'],
-  [1.7, undefined, 'cannot tell', 'change'],
-  [null, undefined, 'cannot tell', 'cannot tell'],
-  [1, 2, 'keep', 'keep'],
-  [1, 4, 'change', 'change'],
-  [1.7, 2, 'keep', 'change'],
-])('a file of %s GiB and a plan for %s: %s for started members, %s for running ones', (file, planned, ...answers) => {
-  const grown = server({ dbSizeStartBytes: 0, dbSizeBytes: file && file * GIB });
-  const facts = { expectedDbBytes: 7 * GIB, plannedQuotaBytes: planned && planned * GIB };
-  expect([bundled, remote].map((run) => setting(grown(run), 'quota-backend-bytes', facts).answer)).toEqual(answers);
+it('never keeps a quota that the tested load fills', () => {
+  const run = server({ dbSizeStartBytes: 0, dbSizeBytes: GIB })(remote);
+  expect(setting(run, 'quota-backend-bytes', { expectedDbBytes: 2.1 * GIB })).toMatchObject({
+    answer: 'change',
+    recommended: 4 * GIB,
+  });
 });
 
 it.each([

@@ -32,7 +32,7 @@ export function merged(text: string, format: MergedFormat): Values {
     k3s: rancher,
     rke2: rancher,
     talos: () => Object.entries(at('cluster', 'etcd', 'extraArgs') as Values),
-    kubespray: () => Object.entries(at('etcd_extra_vars') as Values),
+    kubespray: () => Object.entries(at() as Values).map(([name, value]) => [name.toUpperCase(), value]),
   }[format]();
   const flag = (name: unknown): string =>
     String(name).replace(/^ETCD_(.*)/, (_, rest: string) => rest.toLowerCase().replaceAll('_', '-'));

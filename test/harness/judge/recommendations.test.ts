@@ -103,8 +103,8 @@ describe('heartbeat and election', () => {
     [60, 100, 'keep', 100, 1000],
     [150, 100, 'keep', 100, 1500],
     [230, 100, 'change', 230, 2300],
-    [230, 300, 'keep', 300, 2300],
-    [9000, 100, 'change', 9000, 50_000],
+    [230, 300, 'keep', 300, 2400],
+    [9000, 100, 'change', 9000, 45_000],
   ])(
     'with a round trip of %d ms and a heartbeat of %d ms: %s %d, election %d',
     (ms, current, answer, heartbeat, election) => {
@@ -147,7 +147,7 @@ describe('quota-backend-bytes', () => {
   it.each([
     [2, 2, 'keep', 2],
     [4, 2, 'change', 4],
-    [36, 8, 'change', 36],
+    [36, 8, 'cannot tell', 8],
     [2, 16, 'keep', 16],
     [2, undefined, 'set', 2],
   ])('of a plan for %d GiB under a quota of %s: %s', (planned, quota, answer, recommended) => {
@@ -158,13 +158,9 @@ describe('quota-backend-bytes', () => {
     });
   });
 
-  it('says if more than etcd’s recommended maximum is needed', () => {
-    expect(grounds(remote, 'quota-backend-bytes', { plannedQuotaBytes: 10 * GIB })).toContain('over-maximum');
-  });
-
-  it('does not follow from a test load, and has a value for each size of cluster instead', () => {
-    const { answer, cases } = setting(bundled, 'quota-backend-bytes', { expectedDbBytes: 3 * GIB });
-    expect([answer, cases!.map(({ recommended }) => Number(recommended) / GIB)]).toEqual(['cannot tell', [2, 4, 8]]);
+  it('is a number for members that were started, with room for operators', () => {
+    const { recommended, need } = setting(bundled, 'quota-backend-bytes', { expectedDbBytes: 3 * GIB });
+    expect([recommended, need?.value]).toEqual([8 * GIB, 4 * GIB]);
   });
 });
 

@@ -36,23 +36,32 @@ it.each<[Settings, Facts, RegExp]>([
   [
     OWN,
     {},
-    /Now 250 ms 2,500 ms 2.5 s to 5 s Keep both .* several regions .* not measured. Keep the quota of 4 GiB: the database has 1 GiB/,
+    /Now 250 ms 2,500 ms 2.5 s to 5 s Keep both .* several regions .* not measured. Keep the quota of 4 GiB: the counted objects need 2 GiB/,
   ],
   [timeouts(100, 1000), {}, /assumed round trip.* Now 100 ms .* regions \(130 ms\) 130 ms 1,300 ms .* set both/],
   [timeouts(100, 1000), apart(300), /round trip of 300 ms 300 ms 3,000 ms 3 s to 6 s Set both .* needs 10 round trips/],
   [timeouts(100, 2000), apart(150), /Now 100 ms 2,000 ms 2 s to 4 s Keep both .* round trip of 150 ms/],
   [timeouts(500, 1500), apart(1), /500 ms 2,500 ms .* needs 5 heartbeats of 500 ms/],
-  [{}, apart(1), /Failover For a round trip of 1 ms 100 ms 1,000 ms .* minimums.* needs a quota of at least 2 GiB/],
-  [{ quotaBackendBytes: 2 * GIB }, { plannedQuotaBytes: 4 * GIB }, /Raise the quota from 2 GiB to 4 GiB: the plan/],
-  [{ quotaBackendBytes: 2 * GIB }, { expectedDbBytes: 5 * GIB }, /Keep the quota of 2 GiB/],
+  [{}, apart(1), /New leader after For a round trip of 1 ms 100 ms 1,000 ms .* minimums.* Set a quota of 2 GiB/],
+  [
+    { quotaBackendBytes: 2 * GIB },
+    { plannedQuotaBytes: 4 * GIB },
+    /Raise the quota from 2 GiB to 4 GiB: the counted objects need 4 GiB/,
+  ],
+  [{ quotaBackendBytes: 2 * GIB }, { expectedDbBytes: 5 * GIB }, /Raise the quota from 2 GiB to 8 GiB/],
+  [
+    { quotaBackendBytes: 8 * GIB },
+    { expectedDbBytes: 20 * GIB },
+    /The quota of 8 GiB is too small: .*shrink the database/,
+  ],
 ])('says what a running cluster with %j needs with %j', (settings, facts, text) => {
   expect(inShort(runWith(settings, facts))).toMatch(text);
 });
 
-it('gives the timeouts for each network and the quota for each size, if it knows neither', () => {
-  const text = inShort(started({ expectedDbBytes: 5 * GIB }));
+it('gives the timeouts for each network and a quota with room for operators, if it knows neither', () => {
+  const text = inShort(started({ expectedDbBytes: GIB }));
   expect(text).toMatch(/assumed round trip.* one zone .* 100 ms 1,000 ms 1 s to 2 s .* 130 ms 1,300 ms 1.3 s to 2.6 s/);
-  expect(text).toMatch(/2 GiB fits up to 500 nodes, 4 GiB up to 1,000 nodes and 8 GiB up to 2,000 nodes/);
+  expect(text).toMatch(/Set a quota of 8 GiB: the counted objects need 2 GiB, but operators were not measured/);
 });
 
 it('advises the same for a measured round trip as for an assumed one', () => {
@@ -106,16 +115,16 @@ async function foldedIn(run: Run): Promise<Record<string, string>> {
 
 it('has lines to paste only where the defaults of a distribution are too short', async () => {
   const lines = await foldedIn(started());
-  expect(lines['Flags of etcd']).toMatch(
-    /several zones .* the defaults are enough.* several regions .*--heartbeat-interval=130 --election-timeout=1300 $/,
+  expect(words(await render(started(), 'markdown'))).toMatch(
+    /several zones [^-]*--quota-backend-bytes=8589934592 .* several regions .*--heartbeat-interval=130 --election-timeout=1300 /,
   );
   for (const name of ['kubeadm 1.31 and later', 'Talos']) expect(lines[name]).toContain('"1300"');
-  for (const name of ['k3s', 'RKE2', 'Kubespray']) expect(lines[name]).not.toContain('#');
+  for (const name of ['k3s', 'RKE2', 'Kubespray']) expect(lines[name]).not.toMatch(/election.timeout[=:]/);
   expect(lines['OpenShift']).toContain('"controlPlaneHardwareSpeed": "Slower"');
 });
 
 it('pastes nothing below the settings of a running cluster, and nothing if those are unknown', async () => {
-  const raised = await foldedIn(runWith({ ...timeouts(100, 4000), quotaBackendBytes: 16 * GIB }, apart(300)));
-  expect(raised['Flags of etcd']!.trim()).toBe('--heartbeat-interval=300 --election-timeout=4000');
+  const raised = await render(runWith({ ...timeouts(100, 4000), quotaBackendBytes: 16 * GIB }, apart(300)), 'markdown');
+  expect(raised.match(/^--.*/gm)).toEqual(['--heartbeat-interval=300', '--election-timeout=4200']);
   for (const settings of [OWN, {}]) expect(await foldedIn(runWith(settings))).not.toHaveProperty('k3s');
 });

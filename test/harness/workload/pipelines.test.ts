@@ -11,7 +11,8 @@ const preloadOf = ({ objects }: Profile, resource: string): number =>
 
 it.each([
   ['tekton', 'tekton.dev/pipelineruns', 12, 'tekton.dev/taskruns', 14],
-  ['argo', 'argoproj.io/workflows', 32, 'argoproj.io/workflowtaskresults', 2],
+  // Argo writes a Workflow of 100 s ten times for its tasks.
+  ['argo', 'argoproj.io/workflows', 12, 'argoproj.io/workflowtaskresults', 2],
 ])('%s has its rates in the first minute', (system, runs, runUpdates, tasks, taskUpdates) => {
   // Two jobs a second, with ten tasks each.
   const profile = fitProfile(ci({ system, jobs: '200', 'job-duration': '100s', 'keep-finished': '1m' }), {

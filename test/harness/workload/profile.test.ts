@@ -28,7 +28,7 @@ describe('parseProfile', () => {
     [
       'an unknown unit',
       () => parse({ phases: [{ name: 'a', kind: 'hold', duration: '5sek' }] }),
-      'x.yaml: phases.0.duration: unknown unit "sek" in duration "5sek": write a number and one of ms, s, m, h',
+      'x.yaml: phases.0.duration: unknown unit "sek" in duration "5sek": write a number and one of ms, s, m, h, d',
     ],
     [
       'a number without a unit',
@@ -48,7 +48,7 @@ describe('parseProfile', () => {
     [
       'a key of another model',
       () => source({ page: 500 }),
-      'x.yaml: sources.0: unknown key "page"; allowed: model, name, arrivals, object, pace, per',
+      'x.yaml: sources.0: unknown key "page"; allowed: model, name, arrivals, object, pace, per, serializable',
     ],
     [
       'an unknown model',
@@ -99,7 +99,7 @@ describe('profileJsonSchema', () => {
   it('forbids unknown keys and describes units', () => {
     const schema = JSON.stringify(profileJsonSchema());
     expect(schema).toContain('"additionalProperties":false');
-    expect(schema).toContain('A duration: a number and one of ms, s, m, h');
+    expect(schema).toContain('A duration: a number and one of ms, s, m, h, d');
     expect(profileJsonSchema()['required']).toEqual(['schemaVersion', 'name', 'description', 'phases']);
   });
 });

@@ -2,9 +2,10 @@
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { adviceForAll } from '../../judge/index.ts';
+import { RAISED_ONLY } from '../../judge/settings.ts';
 import { commonFindings } from '../../report/wording/run/findings.ts';
 import { advised } from '../../report/wording/run/result.ts';
-import { pasteText, SETTING_FORMATS } from '../../report/wording/settings-text.ts';
+import { aboveDefaults, type Advised, pasteText, SETTING_FORMATS } from '../../report/wording/settings-text.ts';
 import { WATCH_S } from '../../runner/try-timeouts.ts';
 import { assessmentOf, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
@@ -59,7 +60,16 @@ export const adviseCommand = defineCommand({
     const whole = stored.kind === 'run' ? runs[0]! : assessmentOf(runs);
     await savePage(whole, args, context);
     if (args.format !== undefined && !args.json) {
-      context.stdout.write(pasteText(recommendations, args.format));
+      // The settings of members that were started for the run are not the user's.
+      const isUnknown = ({ setting }: Advised): boolean =>
+        runs[0]!.target.kind !== 'endpoints' && setting in RAISED_ONLY;
+      const { format } = args;
+      context.stdout.write(
+        pasteText(
+          recommendations.flatMap((one) => (isUnknown(one) ? aboveDefaults([one], format) : one)),
+          format,
+        ),
+      );
       // No setting repairs a disk.
       const fault = findings.find(({ code, severity }) => code.startsWith('disk-') && severity === 'critical');
       if (fault !== undefined) context.stdout.write(`# ${`${fault.title}. ${fault.text}`.replace(/\s+/g, ' ')}\n`);

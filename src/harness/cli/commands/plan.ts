@@ -1,14 +1,19 @@
 /** `etcdmark plan`: what an etcd needs for a cluster of a given size, and which disks carry it. */
+import { extname } from 'node:path';
 import { EXIT } from '../../../common/platform/process.ts';
-import { planSettingsText } from '../../capacity/index.ts';
 import { SETTING_FORMATS } from '../../report/wording/settings-text.ts';
-import { render } from '../../report/index.ts';
+import { planSettingsText, render, settingsWarning } from '../../report/index.ts';
 import { oneOf, option } from '../../tasks/options.ts';
 import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';
 import { planTask } from '../../tasks/plan.ts';
 import { defineCommand } from '../command.ts';
 import { outputFile } from '../outputs.ts';
 import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, printOrSave, savePage } from '../print.ts';
+
+const OTHER_FORMATS = new Map([
+  ['.json', 'JSON, use --json > FILE'],
+  ['.md', 'Markdown, use --format markdown --output FILE'],
+]);
 
 export const planCommand = defineCommand({
   name: 'plan',
@@ -45,6 +50,12 @@ export const planCommand = defineCommand({
     }
     if (args.format === undefined || args.json) await print(plan, args, context, extentOf(args));
     else stdout.write(planSettingsText(plan, args.format));
+    const warning = args.format === 'flags' ? settingsWarning(plan) : undefined;
+    if (warning !== undefined) context.stderr.write(`etcdmark: ${warning}\n`);
+    for (const page of [args.output, args.report]) {
+      const other = OTHER_FORMATS.get(extname(page ?? '').toLowerCase());
+      if (other !== undefined) context.stderr.write(`etcdmark: ${page} gets an HTML page. For ${other}\n`);
+    }
     if (args.output !== undefined) {
       await context.save('--output', args.output, await render(plan, 'html'));
       if (!args.json) stdout.write(`\nReport: ${args.output}\n`);

@@ -207,6 +207,7 @@ export interface Identity {
   name?: string | undefined;
   version?: string | undefined;
   electionMs?: number | undefined;
+  heartbeatMs?: number | undefined;
   distribution?: DistributionId | undefined;
   dataDirectory?: string | undefined;
   walDirectory?: string | undefined;
@@ -226,6 +227,7 @@ export function identityOf({ message, fields }: Entry): Identity {
     id: textOf(fields['local-member-id']) ?? found?.[1],
     name: message === 'starting an etcd server' ? textOf(fields['name']) : found?.[2],
     version: textOf(fields['etcd-version']) ?? found?.[3],
+    heartbeatMs: msOf(fields['heartbeat-interval']),
     electionMs: msOf(fields['election-timeout'] ?? found?.[4]),
     distribution: rancherOf(dataDirectory) ?? (certificates === undefined ? undefined : distributionOf(certificates)),
     dataDirectory,

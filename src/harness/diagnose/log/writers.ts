@@ -35,7 +35,7 @@ export class Writers {
 
   /** Most lines do not say who wrote them: they belong to the last one that did in this place. */
   of(whence: Whence, identity: Identity): Writer {
-    const { id, name, version, electionMs } = identity;
+    const { id, name, version, electionMs, heartbeatMs } = identity;
     const { file, origin, place } = whence;
     const fits = (one: Writer): boolean => agree(one.id, id) && agree(one.name, name);
     let writer = this.#current.get(origin ?? place);
@@ -53,6 +53,7 @@ export class Writers {
     writer.id ??= id;
     writer.name ??= name;
     writer.version = version ?? writer.version;
+    writer.heartbeatMs = heartbeatMs ?? writer.heartbeatMs;
     writer.electionMs = electionMs ?? writer.electionMs;
     writer.distribution ??= whence.runBy ?? identity.distribution;
     writer.dataDirectory = identity.dataDirectory ?? writer.dataDirectory;
@@ -113,7 +114,12 @@ export class Writers {
           name: names.find((one) => one && members.every(({ name }) => name !== one)) ?? `${place} ${writer.index}`,
           endpoint: '',
           loggedFromT: firstMs === Infinity ? 0 : (firstMs - startMs) / 1_000,
-          ...definedOf({ id, version: told('version'), electionMs: told('electionMs') }),
+          ...definedOf({
+            id,
+            version: told('version'),
+            electionMs: told('electionMs'),
+            heartbeatMs: told('heartbeatMs'),
+          }),
           ...definedOf({ distribution, dataDirectory, walDirectory: told('walDirectory') }),
         },
       );

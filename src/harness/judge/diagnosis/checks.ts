@@ -2,7 +2,7 @@
 import type { Ruling } from '../ruling.ts';
 import type { Case } from './case.ts';
 import type { CheckRule, Outcome } from './checks/check.ts';
-import { compaction, fragmentation, growth, objects, quota } from './checks/database.ts';
+import { compaction, equalQuotas, fragmentation, growth, objects, quota } from './checks/database.ts';
 import { clocks, diskSpeed, hugePages, schedulers, swap } from './checks/machines.ts';
 import { electionTimeout, followerLag, leaderChanges, memberCount, versions } from './checks/members.ts';
 import { certificates, encryption, openPort, plainHttp } from './checks/security.ts';
@@ -16,6 +16,7 @@ const RULES = [
   electionTimeout,
   diskSpeed,
   quota,
+  equalQuotas,
   growth,
   fragmentation,
   compaction,

@@ -26,6 +26,10 @@ export function roomFor(quotaBytes: number): number {
   return COPIES * quotaBytes + WAL_BYTES;
 }
 
+export function quotaWithin(roomBytes: number): number {
+  return (roomBytes - WAL_BYTES) / COPIES;
+}
+
 export function judgeSize({ has, minimum, wantedBytes }: VolumeFigures): Found | undefined {
   const [measured, leastBytes] = [has?.sizeBytes, minimum?.sizeBytes];
   if ((leastBytes ?? wantedBytes) === undefined) return undefined;

@@ -1,7 +1,9 @@
 /** Which disk to take. */
 import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
+import type { Verdict } from '../../results/run/index.ts';
 import { type DiskJudgement, isProbablySlow, mayCarry } from './fit.ts';
 
+type Judged = Pick<DiskJudgement, 'verdict'>;
 type Priced = DiskJudgement & Pick<DiskModel, 'name' | 'confidence'> & { readonly pricePerMonth: number | null };
 
 /**
@@ -20,4 +22,14 @@ export function bestOf<Offer extends Priced>(offers: readonly Offer[]): Offer[] 
     best = best.filter((offer) => rankOf(offer)[i] === least);
   }
   return best.sort((a, b) => a.name.localeCompare(b.name, 'en'));
+}
+
+/** That of the user's own volume or of the disk to take, if there is one. */
+export function planVerdict(deciding: Judged | undefined, offers: readonly Judged[]): Verdict {
+  return deciding?.verdict ?? (offers.every(({ verdict }) => verdict === 'fail') ? 'fail' : 'inconclusive');
+}
+
+/** For a cluster that may outgrow Kubernetes or etcd. `text` says so. */
+export function withoutPass<Offer extends Judged>(offer: Offer, text: string): Offer {
+  return offer.verdict === 'pass' ? { ...offer, verdict: 'inconclusive', text } : offer;
 }

@@ -82,7 +82,7 @@ const NO_BATCH = [{ writes: 0, pages: 0 }];
 const WINDOW_MS = 1000 * WINDOW_S;
 
 /** The batches of old revisions are left out: they only add quick commits, so that a larger database would seem to need less. */
-export function feltOn(limits: VolumeLimits, load: Writes): Felt {
+export function feltOn(limits: VolumeLimits, load: Writes, { needsP99 = true } = {}): Felt {
   // A probe writes at least this often, and so do the Leases of a small cluster.
   const writesPerS = Math.max(BACKEND_COMMITS_PER_S, load.writesPerS);
   const usual = { writesPerS, bytesPerS: load.walBytesPerS, pauseMs: 1000 / BACKEND_COMMITS_PER_S, batches: NO_BATCH };
@@ -99,8 +99,8 @@ export function feltOn(limits: VolumeLimits, load: Writes): Felt {
   const bursts = times(WINDOW_S / BURST.everyS, through(volume, burst, { ms: 1000 * BURST.lengthS }));
   const restMs = Math.max(0, WINDOW_MS - sum([...compacting, ...bursts], ({ cycle, count }) => count * cycle.lengthMs));
   return {
-    window: () => windowOf([...through(volume, usual, { ms: restMs }), ...bursts, ...compacting]),
-    burst: () => windowOf(bursts),
+    window: () => windowOf([...through(volume, usual, { ms: restMs }), ...bursts, ...compacting], needsP99),
+    burst: () => windowOf(bursts, needsP99),
     compactionCommitMs: slowestCommitMs(compacting),
     usualShare,
   };
@@ -170,9 +170,9 @@ function slowestCommitMs(cycles: readonly Counted[]): number {
   return Math.max(2 * SYNC_MS, ...cycles.map(({ cycle }) => cycle.commitMs));
 }
 
-function windowOf(cycles: readonly Counted[]): ReturnType<Felt['burst']> {
+function windowOf(cycles: readonly Counted[], needsP99: boolean): ReturnType<Felt['burst']> {
   const latency = (from: (cycle: Cycle, ms: number) => number): Latency =>
-    expectedLatency((ms) => sum(cycles, ({ cycle, count }) => count * from(cycle, ms)));
+    expectedLatency((ms) => sum(cycles, ({ cycle, count }) => count * from(cycle, ms)), needsP99);
   const longestMs = slowestCommitMs(cycles);
   return {
     walFsyncMs: latency(({ syncMs, syncs, blockedMs, writesPerMs }, ms) =>
@@ -191,11 +191,11 @@ const BOUNDS_MS = [walFsyncHealthyP99, backendCommitP99, slowApply, writeWait].m
 /** A histogram has whole counts. These tell a hundredth of the allowed share. */
 const SAMPLES = 10_000;
 
-/** `from` tells how many samples take a time or longer. */
-function expectedLatency(from: (ms: number) => number): Latency {
+/** `from` tells how many samples take a time or longer. A verdict only counts the slow ones, and can skip the search for the p99. */
+function expectedLatency(from: (ms: number) => number, needsP99: boolean): Latency {
   const all = from(0);
   let [lowMs, highMs] = [0.001, 1e9];
-  while (highMs > 1.01 * lowMs) {
+  while (needsP99 && highMs > 1.01 * lowMs) {
     const middleMs = Math.sqrt(lowMs * highMs);
     if (from(middleMs) > SLOW_SHARE * all) lowMs = middleMs;
     else highMs = middleMs;

@@ -3,6 +3,7 @@ import { definedOf } from '../../../common/base/defined.ts';
 import { modelQuantileMs, type DiskModel, type Speed } from '../../../common/disk-models/index.ts';
 import { INSTANT_BYTES_PER_S } from '../../../common/disk-models/model.ts';
 import { type Resources, type Verdict, worstFirst } from '../../results/run/index.ts';
+import { firstTrue } from '../../results/stats/index.ts';
 import { judgeModel, type ModelRuling } from '../disk-models.ts';
 import { judgeDisk } from '../disk/checks.ts';
 import type { Doubt } from '../disk/shapes.ts';
@@ -10,7 +11,7 @@ import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { feltOn } from './felt.ts';
 import { type DiskLoad, writesOf } from './load.ts';
-import { diskNeed, firstWhere, keepsUp, MARGIN, MOST_SAVED_S } from './need.ts';
+import { diskNeed, isEnough, keepsUp, MARGIN, MOST_SAVED_S } from './need.ts';
 
 /** By default with burst credits used up. Infinity if no limit is known. */
 export function speedOf(
@@ -73,17 +74,27 @@ function resourcesOf(model: DiskModel, { iops, mibPerS }: Speed, sizeBytes: numb
 }
 
 /** Where a probe has seen the volume carry as much, the margin for a calculation is not needed. */
-export function lacksOf(model: DiskModel, load: DiskLoad, sizeBytes: number, speed = speedUnder(model, load)): Lack[] {
+export function shortfalls(
+  model: DiskModel,
+  load: DiskLoad,
+  sizeBytes: number,
+  speed = speedUnder(model, load),
+): Omit<Lack, 'needs'>[] {
   const resources = resourcesOf(model, speed, sizeBytes);
-  const [need, leastNeed] = [diskNeed(load, model.savedS), diskNeed(load, model.savedS ?? MOST_SAVED_S)];
   const isProbed = model.confidence === 'measured';
   const isShown = isProbed && wasProbedFor(model, load);
+  const { savedS: mostSavedS = MOST_SAVED_S } = model;
   return RESOURCES.flatMap((resource) => {
     const has = resources[resource] ?? Infinity;
     const hasMargin = !isShown && !(isProbed && resource === 'sizeBytes');
-    const needs = (hasMargin ? need : leastOf(model, load))[resource];
-    return has < needs ? { resource, has, needs: need[resource], isAssumed: has >= leastNeed[resource] } : [];
+    if (isEnough(resource, has, load, hasMargin ? (model.savedS ?? 0) : mostSavedS, hasMargin)) return [];
+    return { resource, has, isAssumed: isEnough(resource, has, load, mostSavedS, true) };
   });
+}
+
+export function lacksOf(model: DiskModel, load: DiskLoad, sizeBytes: number, speed?: Speed): Lack[] {
+  const need = diskNeed(load, model.savedS);
+  return shortfalls(model, load, sizeBytes, speed).map((one) => ({ ...one, needs: need[one.resource] }));
 }
 
 /** What is only assumed fails no disk, so one of which it is unknown may save up as much as any. */
@@ -141,13 +152,15 @@ export function mayCarry({ verdict, meetsOrder }: Pick<DiskJudgement, 'verdict' 
   return meetsOrder && verdict !== 'fail';
 }
 
-const GROWTH = { least: 1e-3, most: 1e6 };
+/** Each step is half a percent. */
+const GROWTH = { least: 1e-3, most: 1e6, steps: 4096 };
 
 /** The largest factor of growth that `isCarried`. Zero if there is none, and null if they all are. */
 export function mostGrowth(isCarried: (factor: number) => boolean): number | null {
   if (isCarried(GROWTH.most)) return null;
   if (!isCarried(GROWTH.least)) return 0;
-  return 1 / firstWhere((inverse) => isCarried(1 / inverse), 1 / GROWTH.most, 1 / GROWTH.least);
+  const factorAt = (step: number): number => GROWTH.least * (GROWTH.most / GROWTH.least) ** (step / GROWTH.steps);
+  return factorAt(firstTrue(1, GROWTH.steps, (step) => !isCarried(factorAt(step))) - 1);
 }
 
 /** How many times larger the cluster can be until the disk is too slow for it. `loadAt` gives the load of such a cluster. */

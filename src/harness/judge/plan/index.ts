@@ -4,11 +4,11 @@
  * `felt.ts` puts the writes of a probe through the limits of a volume, and `need.ts` finds the least limits at which that passes the
  * checks of a disk. `fit.ts` holds a known disk against them.
  */
-export { bestOf } from './choice.ts';
+export { bestOf, planVerdict, withoutPass } from './choice.ts';
 export { feltOn, SYNC_MS, UNLIMITED_MS } from './felt.ts';
-export { growthFactor, isProbablySlow, judgeFit, lacksOf, mostGrowth, speedOf, speedUnder } from './fit.ts';
+export { growthFactor, isProbablySlow, judgeFit, lacksOf, mostGrowth, shortfalls, speedOf, speedUnder } from './fit.ts';
 export { isBeyond, KUBERNETES_MOST, MOST_DATABASE_BYTES, nearestLimit, untried } from './limits.ts';
 export type { SizeLimit, TriedLimit } from './limits.ts';
-export { type DiskLoad, grownLoad, IDLE_CLUSTER, writesOf } from './load.ts';
+export { type DiskLoad, IDLE_CLUSTER, writesOf } from './load.ts';
 export { diskNeed, leastSpeed, MARGIN, MOST_SAVED_S } from './need.ts';
-export { isWorthSaving, remediesForFile, type Remedy, REMEDY_IDS } from './remedies.ts';
+export { remediesForFile, type Remedy, REMEDY_IDS, worthwhile } from './remedies.ts';

@@ -10,6 +10,8 @@ export interface DiskLoad {
   readonly pods: number;
   readonly databaseBytes: number;
   readonly quotaBytes: number;
+  /** The quota to set, if that is more than the objects need. A new volume gets room for it, but none fails without. */
+  readonly wantedQuotaBytes?: number;
   /** Commits fail from the limit at which they otherwise warn. */
   readonly isStrict?: boolean | undefined;
 }
@@ -39,15 +41,5 @@ export function writesOf(load: DiskLoad): Writes {
     walBytesPerS,
     burstWritesPerS: inBurst('writesPerS'),
     burstWalBytesPerS: inBurst('walBytesPerS'),
-  };
-}
-
-export function grownLoad(load: DiskLoad, factor: number): DiskLoad {
-  return {
-    ...load,
-    writesPerS: factor * load.writesPerS,
-    walBytesPerS: factor * load.walBytesPerS,
-    pods: factor * load.pods,
-    databaseBytes: factor * load.databaseBytes,
   };
 }

@@ -1,6 +1,7 @@
 /** What a load asks of a volume. At the minimum, its computed writes just pass the checks of a disk. The recommendation is twice that. */
 import type { Speed } from '../../../common/disk-models/index.ts';
 import type { Resources } from '../../results/run/index.ts';
+import { firstTrue } from '../../results/stats/index.ts';
 import { isWithinLimits } from '../disk/checks.ts';
 import { roomFor, WAL_BYTES } from '../disk/volume.ts';
 import { type Felt, feltOn, type Writes } from './felt.ts';
@@ -26,22 +27,51 @@ const COPY = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 /** The database, its copy during a defragmentation, and a snapshot. */
 const RECOMMENDED_COPIES = 3;
 
+/** What a volume is ordered in. */
+const STEPS = { sizeBytes: 10 * GIB, iops: 50, mibPerS: 1 };
+const MAX_STEPS = 1e8;
+
 /** Where it is unknown what a volume saves up, it is taken to save nothing. */
 export function diskNeed(load: DiskLoad, savedS = 0): DiskNeed {
-  const { walBytesPerS, databaseBytes, quotaBytes } = load;
+  const { quotaBytes, wantedQuotaBytes = 0 } = load;
   const writes = writesOf(load);
   const { burstWritesPerS, burstWalBytesPerS } = writes;
   const minimum = leastSpeed(writes, { savedS, isStrict: load.isStrict });
-  const forCopy = Math.max(Math.min(databaseBytes / COPY.usualS, COPY.enoughBytesPerS), databaseBytes / COPY.longestS);
   return {
     burstWritesPerS,
     burstBytesPerS: 2 * burstWalBytesPerS,
-    sizeBytes: roundUp(RECOMMENDED_COPIES * quotaBytes + WAL_BYTES, 10 * GIB),
+    sizeBytes: Math.max(sizeWithMargin(quotaBytes), roundUp(roomFor(wantedQuotaBytes), STEPS.sizeBytes)),
     iops: MARGIN * minimum.iops,
-    mibPerS: Math.max(MARGIN * minimum.mibPerS, roundUp((forCopy + 2 * walBytesPerS) / MIB, 5)),
+    mibPerS: Math.max(MARGIN * minimum.mibPerS, copyMiBPerS(load)),
     // etcd may fill its quota, and only a defragmentation ends the alarm.
     minimum: { sizeBytes: roomFor(quotaBytes), ...minimum },
   };
+}
+
+function sizeWithMargin(quotaBytes: number): number {
+  return roundUp(RECOMMENDED_COPIES * quotaBytes + WAL_BYTES, STEPS.sizeBytes);
+}
+
+function copyMiBPerS({ databaseBytes, walBytesPerS }: DiskLoad): number {
+  const forCopy = Math.max(Math.min(databaseBytes / COPY.usualS, COPY.enoughBytesPerS), databaseBytes / COPY.longestS);
+  return roundUp((forCopy + 2 * walBytesPerS) / MIB, 5);
+}
+
+/** Whether `has` reaches the minimum, or the recommendation. One question is far quicker than the search of `diskNeed`. */
+export function isEnough(
+  resource: keyof Resources,
+  has: number,
+  load: DiskLoad,
+  savedS: number,
+  hasMargin: boolean,
+): boolean {
+  if (resource === 'sizeBytes') return has >= (hasMargin ? sizeWithMargin : roomFor)(load.quotaBytes);
+  if (hasMargin && resource === 'mibPerS' && has < copyMiBPerS(load)) return false;
+  const steps = Math.floor(has / (hasMargin ? MARGIN : 1) / STEPS[resource]);
+  return (
+    steps === Infinity ||
+    (steps > 0 && keepsUp(resource, steps * STEPS[resource], writesOf(load), { savedS, isStrict: load.isStrict }))
+  );
 }
 
 interface Terms {
@@ -50,8 +80,13 @@ interface Terms {
 }
 
 export function leastSpeed(writes: Writes, terms: Terms): Speed {
-  const least = (key: keyof Speed): number => firstWhere((value) => keepsUp(key, value, writes, terms), 1, 1e9);
-  return { iops: roundUp(least('iops'), 50), mibPerS: roundUp(least('mibPerS'), 1) };
+  const least = (key: keyof Speed): number => {
+    const passes = (steps: number): boolean => keepsUp(key, steps * STEPS[key], writes, terms);
+    let enough = 1;
+    while (enough < MAX_STEPS && !passes(enough)) enough *= 4;
+    return STEPS[key] * firstTrue(Math.floor(enough / 4) + 1, enough, passes);
+  };
+  return { iops: least('iops'), mibPerS: least('mibPerS') };
 }
 
 /** The rates of writes that `keepsUp` looks ahead to are the powers of this, up to about three times the rate. */
@@ -76,7 +111,9 @@ export function keepsUp(...question: Parameters<typeof passesAhead>): boolean {
  */
 function passesAhead(key: keyof Speed, value: number, writes: Writes, { savedS, isStrict }: Terms): boolean {
   const felt = (n: number): Felt =>
-    feltOn({ iops: Infinity, mibPerS: Infinity, [key]: value * n ** 2, savedS }, timesWrites(writes, n));
+    feltOn({ iops: Infinity, mibPerS: Infinity, [key]: value * n ** 2, savedS }, timesWrites(writes, n), {
+      needsP99: false,
+    });
   const rate = Math.max(1, writes.writesPerS);
   const next = AHEAD.ratio ** Math.ceil(Math.log(rate) / Math.log(AHEAD.ratio)) / rate;
   const factors = [1, ...Array.from({ length: AHEAD.steps }, (_, i) => next * AHEAD.ratio ** i)];
@@ -90,17 +127,6 @@ function timesWrites(writes: Writes, factor: number): Writes {
     burstWritesPerS: factor * writes.burstWritesPerS,
     burstWalBytesPerS: factor * writes.burstWalBytesPerS,
   };
-}
-
-/** The least value between two positive ones from which on `holds` is true, to half a percent. */
-export function firstWhere(holds: (value: number) => boolean, from: number, to: number): number {
-  let [low, high] = [from, to];
-  while (high > 1.005 * low) {
-    const middle = Math.sqrt(low * high);
-    if (holds(middle)) high = middle;
-    else low = middle;
-  }
-  return high;
 }
 
 function roundUp(value: number, step: number): number {

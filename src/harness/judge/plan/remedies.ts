@@ -1,11 +1,13 @@
-/** What frees the large items of a database file that was read. */
+/** What makes a database smaller. */
 import type { Ruling } from '../ruling.ts';
 
 /** Source: assumed; less than this share of the database, or so few bytes, are not worth a sentence. */
 const LEAST_SAVING = { share: 0.05, bytes: 20e6 };
 
-export function isWorthSaving(savesBytes: number, databaseBytes: number): boolean {
-  return savesBytes > Math.max(LEAST_SAVING.bytes, LEAST_SAVING.share * databaseBytes);
+export function worthwhile(remedies: readonly Remedy[], databaseBytes: number): Remedy[] {
+  return remedies.filter(
+    ({ savesBytes }) => savesBytes > Math.max(LEAST_SAVING.bytes, LEAST_SAVING.share * databaseBytes),
+  );
 }
 
 export const REMEDY_IDS = [
@@ -20,9 +22,13 @@ export const REMEDY_IDS = [
   'fewer-replicasets',
   'fewer-releases',
   'fewer-objects',
+  'free-unexplained',
+  'shorter-event-ttl',
+  'fewer-images',
+  'smaller-objects',
 ] as const;
 
-/** Where objects are to be deleted, nobody knows how many can go: `savesBytes` is then all of them. */
+/** Where objects are to be deleted, nobody knows how many can go: `savesBytes` is then all of them. A setting goes from `measured` to `needed` seconds. */
 export type Remedy = Ruling<(typeof REMEDY_IDS)[number], { savesBytes: number; kind?: string | undefined }>;
 
 interface Kind {
@@ -75,7 +81,5 @@ export function remediesForFile({
     );
     if (isKubernetes) all.push({ id: 'compact-sooner', savesBytes: historyBytes / 2 });
   }
-  return all
-    .filter(({ savesBytes }) => isWorthSaving(savesBytes, fileBytes))
-    .sort((a, b) => b.savesBytes - a.savesBytes);
+  return worthwhile(all, fileBytes).sort((a, b) => b.savesBytes - a.savesBytes);
 }

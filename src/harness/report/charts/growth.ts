@@ -63,7 +63,7 @@ export function monthsChart(plan: Plan): Chart {
     legend: [
       { label: 'database', mark: 'line', colour: 'accent' },
       { label: `alert at ${formatShare(share)}`, mark: 'line', colour: 'second', dash: ALERT_DASH },
-      limitEntry(`quota of ${formatBytes(quota)}`),
+      limitEntry(`quota for these objects: ${formatBytes(quota)}`),
     ],
     description: `From ${formatBytes(byMonth[0]!.bytes)} to ${formatBytes(byMonth.at(-1)!.bytes)} in ${countOf(horizon.months, 'month')}.`,
     height: 170,

@@ -1,4 +1,5 @@
 /** Findings, and what to do about them: the report of `advise`, and a part of others. */
+import { mustBeRaised } from '../../judge/settings.ts';
 import { isActionable } from '../../judge/index.ts';
 import {
   countOf,
@@ -90,11 +91,11 @@ export function actionsFor(run: Run, findings: readonly Finding[], recommendatio
 export function settingChanges({ target }: Run, recommendations: readonly Recommendation[]): Item[] {
   return (
     recommendations
-      .filter(({ answer }) => answer === 'change' && target.kind === 'endpoints')
+      .filter((one) => mustBeRaised(one) || (one.answer === 'change' && target.kind === 'endpoints'))
       // The list may be cut, and with only a longer heartbeat etcd may not start.
       .sort((a, b) => Number(b.setting === 'election-timeout') - Number(a.setting === 'election-timeout'))
-      .map(({ flag, recommended, unit, because }) => ({
-        title: `Set ${flag} to ${settingText(recommended, unit)}.`,
+      .map(({ flag, answer, recommended, unit, because }) => ({
+        title: `Set ${flag} to ${answer === 'change' && target.kind === 'endpoints' ? '' : 'at least '}${settingText(recommended, unit)}.`,
         text: because[0]?.text ?? '',
       }))
   );

@@ -5,7 +5,7 @@ import type { ResultOf } from '../result.ts';
 import { LOAD_COLUMNS, loadCells } from './assessment.ts';
 import { byPercentile, runAgain } from './parts.ts';
 import { decision, diskChoice } from './plan-disks.ts';
-import { settingsToPaste } from './plan-order.ts';
+import { settingsToPaste } from './plan-settings.ts';
 import { runHeadline } from './run-answer.ts';
 
 export function describeDiskComparison({ verdict, disks, plan }: ResultOf<'disk-comparison'>): Blocks {

@@ -5,16 +5,17 @@ import { answer, type Blocks, detail, inShort, list, paragraph, section, table }
 import type { ReportOptions, ResultOf } from '../result.ts';
 import { ifKnown, joined } from './parts.ts';
 
-const FAST_ENOUGH: Readonly<Record<Verdict, string>> = { pass: 'yes', inconclusive: 'inconclusive', fail: 'no' };
+const FAST_ENOUGH: Readonly<Record<Verdict, string>> = { pass: 'yes', inconclusive: 'probably not', fail: 'no' };
 
 export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportOptions): Blocks {
-  const limit = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
+  const limitMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
+  const limit = formatMs(limitMs);
   const sources = [...new Set(disks.flatMap((disk) => disk.sources))];
   const rows = disks.map((disk) => [
     disk.name,
     formatMs(disk.p50Ms),
     formatMs(disk.p99Ms),
-    FAST_ENOUGH[disk.verdict],
+    disk.verdict === 'inconclusive' && disk.p99Ms < limitMs ? 'probably: probe it' : FAST_ENOUGH[disk.verdict],
     joined([ifKnown(disk.writesPerS, formatCount) ?? '–', ifKnown(disk.burstWritesPerS, formatCount)], ', burst '),
     disk.asOf,
     disk.confidence,

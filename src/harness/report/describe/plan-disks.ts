@@ -1,6 +1,6 @@
 /** The decision of a plan: which disk to take and why, and what it costs. */
 import { throughputText } from '../../../common/disk-models/index.ts';
-import { chosenIn, type Offer, type Plan, presentIn, plannedSize } from '../../capacity/index.ts';
+import { chosenIn, type Offer, type Plan, presentIn, plannedSize, verdictOf } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { isProbablySlow } from '../../judge/plan/index.ts';
 import { countOf, formatBytes, formatCount, formatMs } from '../../results/run/index.ts';
@@ -21,6 +21,7 @@ import {
 import { joined, OR } from './parts.ts';
 import { memoryUse } from './plan-order.ts';
 import { askedText, beyondText, untriedText } from './plan-reach.ts';
+import { quotaToSet } from './plan-settings.ts';
 import { doubtText, money, presentText, speedText } from './plan-volume.ts';
 
 const LIMIT = formatMs(DEFAULT_THRESHOLDS.walFsyncHealthyP99.value);
@@ -41,11 +42,10 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
   const { order, machineMemoryBytes, quotaBytes } = plannedSize(plan);
   const chosen = chosenIn(plan);
   const price = chosen?.pricePerMonth ?? null;
-  const alert = plan.alertReached.value;
   const figures = [
     { label: 'Each volume', ...volumeFigure(plan) },
     {
-      label: 'Monthly cost',
+      label: 'Monthly cost of the volumes',
       value: money(price, plan),
       note: price === null ? '' : joined([countOf(plan.members, 'volume'), plan.prices.region, plan.prices.asOf], ', '),
     },
@@ -56,24 +56,25 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
     },
     {
       label: 'Quota',
-      value: formatBytes(quotaBytes.value),
-      note: alert === null ? 'no alert expected' : `alert expected in ${alert.slice(0, 7)}`,
+      value: formatBytes(quotaToSet(plan)),
+      note: `the counted objects need ${formatBytes(order.quota?.neededBytes ?? quotaBytes.value)}`,
     },
   ];
-  const { verdict, text, second } = diskText(plan);
+  const verdict = verdictOf(plan);
+  const { text, second } = diskText(plan);
   const beyond = beyondText(plan);
   // A disk that fails does so whatever becomes of the cluster.
   const sentences = beyond === undefined ? [text, untriedText(plan)] : [verdict === 'fail' && text, beyond];
   return { verdict, text: joined(sentences, ' '), second, figures };
 }
 
-type Worded = Required<Pick<AnswerBlock, 'verdict' | 'text' | 'second'>>;
+type Worded = Required<Pick<AnswerBlock, 'text' | 'second'>>;
 
 function diskText(plan: Plan): Worded {
   const [present, chosen, text] = [presentIn(plan), chosenIn(plan), presentText(plan)];
   if (present && text) {
     const next = chosen === undefined ? ' To choose another disk, plan without --disk.' : '';
-    return { verdict: present.verdict, text, second: { text: `${present.title}: ${present.text}.${next}` } };
+    return { text, second: { text: `${present.title}: ${present.text}.${next}` } };
   }
   return chosen ? takeText(plan, chosen) : refusalText(plan);
 }
@@ -82,12 +83,10 @@ function refusalText(plan: Plan): Worded {
   const { order, disks, diskSizeBytes } = plannedSize(plan);
   const [only, other] = disks;
   if (only !== undefined && (other === undefined || order.present !== undefined)) {
-    const verdict = only.verdict === 'fail' ? 'fail' : 'inconclusive';
-    return { verdict, text: 'This disk cannot be recommended.', second: { text: `${only.name}: ${only.text}.` } };
+    return { text: 'This disk cannot be recommended.', second: { text: `${only.name}: ${only.text}.` } };
   }
   const text = `etcd needs ${formatBytes(diskSizeBytes)}, ${speedText(plan, order)}, and an fsync p99 under ${LIMIT}.`;
-  const verdict = disks.every((disk) => disk.verdict === 'fail') ? 'fail' : 'inconclusive';
-  return { verdict, text: 'None of these disks can be recommended.', second: { text } };
+  return { text: 'None of these disks can be recommended.', second: { text } };
 }
 
 function takeText(plan: Plan, chosen: Offer): Worded {
@@ -104,7 +103,7 @@ function takeText(plan: Plan, chosen: Offer): Worded {
       : verdict === 'pass'
         ? `: it is ${isCheaper ? 'the cheapest disk that is ' : ''}enough ${askedText(plan)}`
         : `, and probe it first: ${doubtText(plan, { ...chosen, name: 'this disk' }, mayLack)}`;
-  return { verdict, text: `${take} ${OR.format([name, ...tiedWith])}${why}.`, second: { text: `${title}: ${text}.` } };
+  return { text: `${take} ${OR.format([name, ...tiedWith])}${why}.`, second: { text: `${title}: ${text}.` } };
 }
 
 /** The best first. Of the whole catalogue, only the choice and those with a price. */
@@ -119,7 +118,44 @@ export function shownDisks(plan: Plan): Offer[] {
   return [...(chosen ? [chosen] : []), ...others].slice(0, MOST_DISKS);
 }
 
+const ORIGINS: Readonly<Record<Offer['confidence'], string>> = {
+  measured: 'probed',
+  high: 'published',
+  medium: 'published',
+  low: 'assumed',
+};
+
 export function diskChoice(plan: Plan): Blocks {
+  const { volume } = plannedSize(plan).order;
+  const rows = shownDisks(plan).map((disk) => [
+    { mark: disk.verdict, text: disk.name },
+    money(disk.pricePerMonth, plan),
+    `${formatMs(disk.syncP99Ms)}, ${ORIGINS[disk.confidence]}`,
+    riskText(disk),
+  ]);
+  const note = joined(
+    [
+      volume?.includes(':') && `The volume to have is ${volume}.`,
+      `Prices are for ${countOf(plan.members, 'volume')}, without the machines, backups and traffic between zones.`,
+    ],
+    ' ',
+  );
+  return section(
+    'Which disk',
+    table({ columns: ['Disk', 'Monthly cost', 'fsync p99', 'Main risk'], rows, words: true, note }),
+  );
+}
+
+function riskText({ verdict, text, note, confidence }: Offer): string {
+  const untested =
+    confidence === 'measured'
+      ? 'a probe saw only its own few minutes'
+      : 'your volume can be slower than the published ones';
+  // The text of an assumed disk says what its note does.
+  return joined([verdict === 'pass' ? untested : text, confidence !== 'low' && note], '; ');
+}
+
+export function otherDisks(plan: Plan): Blocks {
   const { disks } = plannedSize(plan);
   const chosen = chosenIn(plan);
   const shown = shownDisks(plan);
@@ -133,7 +169,7 @@ export function diskChoice(plan: Plan): Blocks {
     return names.length === 0 ? [] : { mark, text: names.join(', ') };
   });
   return section(
-    'Which disk',
+    'The disks in detail',
     table(disksTable(shown, plan)),
     disks.length > 1 && list(shown.filter((disk) => disk !== chosen).map(reason)),
     rest.length > 0 && [
@@ -153,7 +189,10 @@ export function disksFact(plan: Plan): Fact {
     joined([MARKS[verdict].sign, name, price !== null && money(price, plan)], '\u00a0'),
   );
   const hasPrices = disks.some(({ pricePerMonth }) => pricePerMonth !== null);
-  return ['Disks', joined([each.join(', '), hasPrices && `a month for ${countOf(plan.members, 'volume')}`], ' ')];
+  return [
+    'Disks',
+    joined([each.join(', '), hasPrices && `(a month for ${countOf(plan.members, 'volume')}, without machines)`], ' '),
+  ];
 }
 
 /** The cost comes first, so that a phone shows it. */

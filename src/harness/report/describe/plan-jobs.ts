@@ -1,16 +1,21 @@
 /** How many CI jobs at a time fit the quota, and what pruning wins. */
-import { type Plan, plannedSize } from '../../capacity/index.ts';
+import type { Plan } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { formatBytes, formatCount, formatSeconds, formatShare } from '../../results/run/index.ts';
 import { type Blocks, type Fact, paragraph, section, table } from '../blocks.ts';
-import { joined, roughly } from './parts.ts';
+import { joined } from './parts.ts';
+import { quotaToSet } from './plan-settings.ts';
 
-const jobsText = (jobs: number): string => formatCount(roughly(jobs));
+/** Rounded down to two digits, so that the number still fits. */
+function jobsText(jobs: number): string {
+  const step = 10 ** Math.max(0, String(jobs).length - 2);
+  return formatCount(jobs - (jobs % step));
+}
 
 /** For the quota of the plan, as far as etcd recommends that. */
 export function jobsFact(plan: Plan): Fact {
-  const { quotas = [], pruning } = plan.jobsFit ?? {};
-  const fit = quotas.findLast(({ quotaBytes }) => quotaBytes <= plannedSize(plan).quotaBytes.value);
+  const { quotas = [], pruning, durationS } = plan.jobsFit ?? {};
+  const fit = quotas.findLast(({ quotaBytes }) => quotaBytes <= quotaToSet(plan));
   if (fit === undefined) return ['Jobs', undefined];
   const { quotaBytes, jobs, leastJobs, prunedJobs = jobs } = fit;
   const least = leastJobs === undefined ? '' : ` (at worst ${jobsText(leastJobs)})`;
@@ -19,19 +24,27 @@ export function jobsFact(plan: Plan): Fact {
     `${jobsText(prunedJobs)} if finished runs stay ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)}`;
   return [
     'Jobs',
-    joined([`about ${jobsText(jobs)}${least} at a time fit a quota of ${formatBytes(quotaBytes)}`, pruned], '; '),
+    joined(
+      [
+        `about ${jobsText(jobs)}${least}${durationS ? ` of ${formatSeconds(durationS)}` : ''} at a time fit a quota of ${formatBytes(quotaBytes)}`,
+        pruned,
+      ],
+      '; ',
+    ),
   ];
 }
 
-export function jobsInFull({ jobsFit, jobs }: Plan): Blocks {
+export function jobsInFull({ jobsFit, jobs, horizon, growthPerMonth }: Plan): Blocks {
   if (jobsFit === undefined) return undefined;
-  const { quotas, pruning } = jobsFit;
+  const { quotas, pruning, atOnce } = jobsFit;
+  // Plans up to 1.1.0 have no `atOnce`, and counted the jobs without growth.
+  const grows = atOnce !== undefined && horizon.months * growthPerMonth > 0;
   const sentences = [
-    `With that many, the database reaches the alert at ${formatShare(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota.`,
+    `With that many${grows ? ' today' : ''}, the database can reach the alert at ${formatShare(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota${grows ? ` by ${horizon.until.slice(0, 7)}, because the jobs grow with the cluster` : ''}.`,
     pruning &&
       `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} saves ${formatBytes(pruning.savesBytes)} today.`,
     jobs?.pipeline &&
-      'Unless it is set up to, neither Tekton nor Argo deletes a finished run, and the runs then fill any quota.',
+      'Check keep-finished: Tekton’s operator prunes once a day, which is 24h. Plain Tekton and Argo delete no run unless they are set up to, and the runs then fill any quota.',
   ];
   return section(
     'How many jobs fit',

@@ -1,8 +1,8 @@
 /** What a plan recommends for each member, and how to check the volume. */
 import { withOptions } from '../../../common/base/shell.ts';
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
-import { DRIVE_YEARS, planSettingsText, type Plan, plannedSize } from '../../capacity/index.ts';
-import { countOf, formatBytes, formatCount, formatMs, formatNumber, formatRate } from '../../results/run/index.ts';
+import { DRIVE_YEARS, type Plan, plannedSize } from '../../capacity/index.ts';
+import { countOf, formatBytes, formatCount, formatNumber, formatRate } from '../../results/run/index.ts';
 import {
   type Blocks,
   type DataTable,
@@ -16,10 +16,8 @@ import {
   section,
   table,
 } from '../blocks.ts';
-import type { SettingFormat } from '../wording/settings-text.ts';
 import { ifKnown, joined, OR, roughly } from './parts.ts';
 import { figureText, speedText, volumeReasons, volumeTable } from './plan-volume.ts';
-import { forDistributions } from './settings-lines.ts';
 
 /** Name, use today, and the figure of etcd's guide beside the recommendation. */
 function useTable(plan: Plan): DataTable {
@@ -50,7 +48,14 @@ export function needsInFull(plan: Plan): Blocks {
     table(volumeTable(plan)),
     facts([
       machineFact(plan),
-      ['Wear', ifKnown(writtenBytesPerYear, (bytes) => `at least ${terabytes(bytes)} written a year`)],
+      [
+        'Wear',
+        ifKnown(
+          writtenBytesPerYear,
+          (bytes) =>
+            `at least ${terabytes(bytes)} written a year at the usual rate; a probe counts more, because it has a burst in every minute`,
+        ),
+      ],
     ]),
     paragraph(
       `This covers ${countOf(plan.horizon.months, 'month')} of growth, bursts of ${formatCount(order.burstWritesPerS)} writes/s (usually ${formatRate(writesPerS.value)}), full lists, compaction, a snapshot to a new member and defragmentation, on a volume that etcd has to itself.`,
@@ -84,34 +89,6 @@ export function machineFact(plan: Plan): Fact {
   const named =
     provider && (types.length > 0 ? OR.format(types) : `no known type of ${PROVIDERS[provider].title} is enough`);
   return ['Machine', joined([`${size}, and a baseline of ${speedText(plan, order.sustained ?? order)}`, named], ': ')];
-}
-
-/** Timeouts may be set higher already, as by k3s. */
-export function settingsFact(plan: Plan): Fact {
-  const { settings, presentQuotaBytes } = plan;
-  const of = (name: string): number => Number(settings.find(({ setting }) => setting === name)?.recommended);
-  const timeouts = `heartbeat ${formatMs(of('heartbeat-interval'))}, election timeout ${formatMs(of('election-timeout'))}`;
-  const quotaBytes = of('quota-backend-bytes');
-  const raise =
-    presentQuotaBytes && presentQuotaBytes < quotaBytes ? `: raise it from ${formatBytes(presentQuotaBytes)}` : '';
-  const roundTrip = roundTripOf(plan);
-  const assumed = roundTrip?.origin === 'assumed' ? `; ${roundTrip.name} is assumed` : '';
-  return ['Settings', `at least ${timeouts}, quota ${formatBytes(quotaBytes)}${raise}${assumed}`];
-}
-
-function roundTripOf({ inputs }: Plan): Plan['inputs'][number] | undefined {
-  return inputs.find(({ name }) => name.startsWith('a round trip'));
-}
-
-export function settingsToPaste(plan: Plan): Blocks {
-  const linesIn = (format: SettingFormat): Blocks => paste(planSettingsText(plan, format).trimEnd());
-  const roundTrip = roundTripOf(plan);
-  return section(
-    'Settings of etcd (keep higher values)',
-    linesIn('flags'),
-    note(roundTrip && `The timeouts are for ${roundTrip.name} (${roundTrip.origin}).`),
-    forDistributions(linesIn),
-  );
 }
 
 /** A summary has no section, so that the commands count among its lines. */

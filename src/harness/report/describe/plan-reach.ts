@@ -9,16 +9,16 @@ import { joined, roughly } from './parts.ts';
 
 /** The nodes of a profile only stand in for a number that is not known. */
 export function hasOwnNodes(plan: Plan): boolean {
-  const isOfLoad = plan.profile !== undefined || plan.leftOut === 'all-but-load';
-  return plan.nodes > 0 && (!isOfLoad || (plan.cluster?.nodes ?? plan.target) !== undefined);
+  const isOfLoad = plan.leftOut === 'all-but-load' || (plan.profile !== undefined && plan.leftOut === undefined);
+  return plan.nodes > 0 && (!isOfLoad || plan.cluster?.nodes !== undefined || plannedSize(plan).nodes !== plan.nodes);
 }
 
 /** `until 2028-12, for 400 nodes and 2% growth a month` */
 export function askedText(plan: Plan): string {
-  const { horizon, growthPerMonth, jobs } = plan;
+  const { horizon, growthPerMonth } = plan;
+  const jobs = plan.target ? plan.jobsFit?.atOnce : plan.jobs?.atOnce;
   const nodes = hasOwnNodes(plan) && countOf(plannedSize(plan).nodes, 'node');
-  const who =
-    joined([nodes, jobs && !plan.target && `${countOf(jobs.atOnce, 'job')} at a time`], ' with ') || 'this load';
+  const who = joined([nodes, jobs !== undefined && `${countOf(jobs, 'job')} at a time`], ' with ') || 'this load';
   if (horizon.months * growthPerMonth === 0) return `for ${who}, without growth`;
   return `until ${horizon.until.slice(0, 7)}, for ${who} and ${formatShare(growthPerMonth)} growth a month`;
 }
@@ -58,7 +58,7 @@ export function leftOutFact({ leftOut, jobs, jobsFit }: Plan): Fact {
   const measure = 'plan --snapshot FILE measures them';
   const isPlainCi = jobsFit !== undefined && jobs?.pipeline === undefined && jobsFit.pruning === undefined;
   const texts = {
-    operators: `operators and their custom resources, which can be most of a database; ${measure}`,
+    operators: `operators and their custom resources, which can be most of a database; ${isPlainCi ? 'add --set system=tekton or argo' : measure}`,
     'all-but-load': isPlainCi
       ? `all objects but those of this load, such as custom resources; add --set system=tekton or argo, or use --snapshot FILE`
       : `all objects but those of this load; ${measure}`,
@@ -84,7 +84,7 @@ export function carriesText(plan: Plan): string | undefined {
   }[limit];
   const quota =
     nodesInQuota !== undefined &&
-    `The quota of ${formatBytes(quotaBytes.value)} lasts up to about ${round(nodesInQuota)} nodes.`;
+    `A quota of ${formatBytes(quotaBytes.value)} lasts up to about ${round(nodesInQuota)} nodes.`;
   const lead = quota ? 'With a larger quota and room for it on the volume, the' : 'The';
   return joined(
     [quota, `${lead} first limit is at ${size}: ${first}.`, limit !== 'load' && 'That is computed, and was not tried.'],

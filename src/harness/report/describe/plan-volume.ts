@@ -1,5 +1,5 @@
 /** The volume of a plan: whether to keep the user's own, the one order, and what more money buys. */
-import { throughputText } from '../../../common/disk-models/index.ts';
+import { productOf, throughputText } from '../../../common/disk-models/index.ts';
 import { chosenIn, type Offer, type Plan, presentIn, plannedSize } from '../../capacity/index.ts';
 import { isProbablySlow, MARGIN, SYNC_MS, UNLIMITED_MS } from '../../judge/plan/index.ts';
 import { countOf, formatBytes, formatCount, formatMs, type Resources } from '../../results/run/index.ts';
@@ -38,6 +38,13 @@ export function presentText(plan: Plan): string | undefined {
   }
   const when = dueText(plan, order.present.growthFactor ?? Infinity);
   const ordered = chosen !== disk && chosen !== undefined ? resourcesOf(chosen) : undefined;
+  if (chosen && ordered && productOf(disk.name).product === 'gp2') {
+    const why =
+      chosen.withCredits && !disk.withCredits
+        ? 'this load can use up its burst credits'
+        : 'its speed follows from its size';
+    return `Enlarge it from ${formatCount(disk.sizeGiB)} to ${formatCount(chosen.sizeGiB)} GiB ${when}, or change to gp3: ${why}.`;
+  }
   const changes = lacks.map(({ resource, has, needs }) => {
     const [from, to] = [has, ordered?.[resource] ?? needs].map((value) => figureText(plan, resource, value));
     return `from ${from} to ${to}${resource === 'iops' ? ' IOPS' : ''}`;

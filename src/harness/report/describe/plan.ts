@@ -36,9 +36,10 @@ import type { ReportOptions, ResultOf } from '../result.ts';
 import { paceText } from './pace.ts';
 import { joined, reasonList, roughly } from './parts.ts';
 import { contentsFacts, contentsInFull } from './plan-contents.ts';
-import { decision, diskChoice, disksFact, shownDisks } from './plan-disks.ts';
+import { decision, diskChoice, disksFact, otherDisks, shownDisks } from './plan-disks.ts';
 import { jobsFact, jobsInFull } from './plan-jobs.ts';
-import { machineFact, needsInFull, settingsFact, settingsToPaste, volumeCheck } from './plan-order.ts';
+import { machineFact, needsInFull, volumeCheck } from './plan-order.ts';
+import { settingsFacts, settingsToPaste } from './plan-settings.ts';
 import { carriesText, hasOwnNodes, leftOutFact } from './plan-reach.ts';
 import { stepsTable, volumeTable, whatMoneyBuys } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -48,16 +49,24 @@ const SHORT_STEPS = 3;
 
 export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions): Blocks {
   if (!Object.hasOwn(plan, 'order')) return describeWithoutOrder(plan);
-  const decided = { subject: SUBJECT, ...decision(plan) };
+  const decided = { subject: SUBJECT, isComputed: true, ...decision(plan) };
   const warnings = list(plan.warnings.map((text) => ({ mark: 'warning', text })));
   const [cluster, database] = [['Cluster', clusterInShort(plan)] as const, databaseInShort(plan)];
-  const counted = [...(plan.contents ? contentsFacts(plan.contents) : []), jobsFact(plan), leftOutFact(plan)];
+  const counted = [...(plan.contents ? contentsFacts(plan.contents) : []), jobsFact(plan)];
   if (summary) {
     const hasRoom = plan.contents === undefined && plan.jobsFit === undefined;
     return [
       answer({ ...decided, second: decided.verdict === 'pass' ? undefined : decided.second, figures: [] }),
       table(volumeTable(plan)),
-      facts([cluster, ['Database', database], ...counted, disksFact(plan), machineFact(plan), settingsFact(plan)]),
+      facts([
+        cluster,
+        ['Database', database],
+        ...counted,
+        leftOutFact(plan),
+        disksFact(plan),
+        machineFact(plan),
+        ...settingsFacts(plan),
+      ]),
       // One screen has no room for both.
       plan.warnings.length > 0 ? warnings : hasRoom && stepsTable(plan, SHORT_STEPS),
       volumeCheck(plan, true),
@@ -67,20 +76,26 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   const check = decided.verdict === 'pass' && 'Probe each volume before etcd uses it. The commands are at the end.';
   return [
     answer({ ...decided, about, next: [joined([holdsForText(plannedCluster(plan)), check], ' ')].filter(Boolean) }),
-    inMarkdown(facts([cluster, ['Database of etcd', database]])),
-    facts(counted),
+    // Up to the settings, this is the first printed page.
+    inMarkdown(facts([cluster])),
     warnings,
-    paragraph(paceText(plan)),
+    diskChoice(plan),
+    section(
+      'Growth',
+      facts([['Database', database], leftOutFact(plan)]),
+      plan.horizon.months > 0 && chart('months-chart', () => monthsChart(plan)),
+    ),
+    settingsToPaste(plan),
+    facts(counted),
+    plan.target === undefined && paragraph(paceText(plan)),
     jobsInFull(plan),
     plan.contents && contentsInFull(plan.contents),
     needsInFull(plan),
-    settingsToPaste(plan),
-    diskChoice(plan),
+    otherDisks(plan),
     whatMoneyBuys(plan),
     section(
-      'Growth',
+      'How far the plan reaches',
       paragraph(joined([planHeadline(plan), reachedText(plan), carriesText(plan)], ' ')),
-      plan.horizon.months > 0 && chart('months-chart', () => monthsChart(plan)),
       paragraph(maintenanceText(plan)),
     ),
     plan.contents ? folded('The objects and writes that the plan counts on', table(kindsTable(plan))) : contents(plan),
@@ -95,16 +110,21 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
 }
 
 /** With --what-if, the answer is for the later size, and not for the stated one. */
-function plannedCluster({ cluster, target }: Plan): Plan['cluster'] {
+function plannedCluster(plan: Plan): Plan['cluster'] {
+  const { cluster, target, jobsFit } = plan;
   if (target === undefined) return cluster;
-  return { ...cluster, nodes: target.nodes, pods: Math.round(target.pods), databaseBytes: undefined };
+  const parameters =
+    jobsFit?.atOnce === undefined ? cluster?.parameters : { ...cluster?.parameters, jobs: String(jobsFit.atOnce) };
+  const size = hasOwnNodes(plan) && { nodes: target.nodes, pods: Math.round(target.pods) };
+  return { ...cluster, ...size, parameters, databaseBytes: undefined };
 }
 
 function clusterInShort(plan: Plan): string {
   const { nodes, pods } = plannedSize(plan);
-  const { parameters, peerRttMs = 0, leastWriteMs } = plan.cluster ?? {};
+  const { parameters, peerRttMs = 0, leastWriteMs } = plannedCluster(plan) ?? {};
   const size = hasOwnNodes(plan) ? { nodes, pods: Math.round(pods) } : {};
-  const today = plan.target && clusterText({ nodes: plan.nodes, pods: Math.round(plan.pods) });
+  const today =
+    (nodes !== plan.nodes || pods !== plan.pods) && clusterText({ nodes: plan.nodes, pods: Math.round(plan.pods) });
   const write =
     leastWriteMs && `a round trip of ${formatMs(peerRttMs)}, so a write takes at least ${formatMs(leastWriteMs)}`;
   const stated = joined([clusterText({ ...size, parameters }), today && `(today ${today})`], ' ');
@@ -115,7 +135,8 @@ function databaseInShort(plan: Plan): string {
   const { databaseBytes, order } = plannedSize(plan);
   const later = `${formatBytes(order.databaseBytes.value)} in ${plan.horizon.until.slice(0, 7)} at ${formatShare(plan.growthPerMonth)} growth a month`;
   const today = `about ${formatBytes(databaseBytes.value)}`;
-  return order.databaseBytes.value > databaseBytes.value ? `${today}, ${later}` : today;
+  const sizes = order.databaseBytes.value > databaseBytes.value ? `${today}, ${later}` : today;
+  return joined([sizes, plan.mainAssumption && `main assumption: ${plan.mainAssumption}`], '; ');
 }
 
 /** Plans of earlier releases have only what a member uses. */
@@ -132,7 +153,7 @@ function describeWithoutOrder(plan: ResultOf<'plan'>): Blocks {
 
 function contents(plan: Plan): Blocks {
   const remedies = list(
-    plan.remedies.map(({ text, savesBytes }) => `${text}: saves ${formatBytes(savesBytes)}.`),
+    plan.remedies.map(({ id, text, savesBytes }) => (id ? text : `${text}: saves ${formatBytes(savesBytes)}.`)),
     'steps',
   );
   const title = 'What makes it smaller, the cheapest change first';
@@ -253,10 +274,11 @@ function kindsTable(plan: Plan): DataTable {
   };
 }
 
-function reachedText({ quotaReached, alertReached, growthPerMonth }: Plan): string {
+function reachedText(plan: Plan): string {
+  const { quotaReached, alertReached, growthPerMonth } = plan;
   if (growthPerMonth === 0) return 'It is planned without growth.';
   const when = ({ value, low }: Plan['quotaReached']): string =>
     (value === null ? 'after more than ten years' : `in ${value.slice(0, 7)}`) +
     (low === null || low === value ? '' : ` (at worst in ${low.slice(0, 7)})`);
-  return `With ${formatShare(growthPerMonth)} growth a month, it sets off the alert at ${formatShare(DEFAULT_THRESHOLDS.quotaFullShare.value)} ${when(alertReached)} and fills the quota ${when(quotaReached)}.`;
+  return `With ${formatShare(growthPerMonth)} growth a month, it reaches ${formatShare(DEFAULT_THRESHOLDS.quotaFullShare.value)} of a quota of ${formatBytes(plannedSize(plan).quotaBytes.value)} ${when(alertReached)} and fills it ${when(quotaReached)}.`;
 }

@@ -1,6 +1,13 @@
 /** The lines that set heartbeat, election timeout and quota, for each way to install etcd. */
-import { type Blocks, detail, folded, onPage, paragraph, paste, section } from '../blocks.ts';
-import { aboveDefaults, type Advised, pasteText, type SettingFormat } from '../wording/settings-text.ts';
+import { type Blocks, detail, folded, note, onPage, paragraph, paste, section } from '../blocks.ts';
+import { leaderLossText } from '../wording/settings.ts';
+import {
+  aboveDefaults,
+  type Advised,
+  pastedElectionMs,
+  pasteText,
+  type SettingFormat,
+} from '../wording/settings-text.ts';
 
 export interface PastedCase {
   /** The network that it is for, if the round trip is unknown. */
@@ -33,18 +40,22 @@ export function linesToPaste(cases: readonly PastedCase[], isNew: boolean): Bloc
     cases.map((one) => {
       const where = one.when && `For members in ${one.when}`;
       const isSet = settingsFor(one, format).some(({ answer }) => answer === 'change' || answer === 'set');
-      if (isSet) return [paragraph(where && `${where}:`), paste(textOf(one, format).trimEnd())];
-      return paragraph(`${where ?? 'For your cluster'}, ${isNew ? 'the defaults' : 'your settings'} are enough.`);
+      const failover = failoverNote(one.settings, format);
+      if (isSet) return [paragraph(where && `${where}:`), paste(textOf(one, format).trimEnd()), failover];
+      return [
+        paragraph(`${where ?? 'For your cluster'}, ${isNew ? 'the defaults' : 'your settings'} are enough.`),
+        failover,
+      ];
     });
   const assumed = cases.some(({ when }) => when !== undefined) ? ' The round trips in brackets are assumed.' : '';
   return detail(
-    section(
-      'Lines to paste',
-      paragraph(KEEP_HIGHER + assumed),
-      folded('Flags of etcd', linesIn('flags')),
-      forDistributions(linesIn),
-    ),
+    section('Lines to paste', paragraph(KEEP_HIGHER + assumed), linesIn('flags'), forDistributions(linesIn)),
   );
+}
+
+export function failoverNote(settings: readonly Advised[], format: SettingFormat): Blocks {
+  const electionMs = pastedElectionMs(settings, format);
+  return electionMs !== undefined && note(`${leaderLossText(electionMs)}.`);
 }
 
 /** Only on a page, where they are folded. */

@@ -17,8 +17,8 @@ import {
   table,
 } from '../blocks.ts';
 import { failoverText } from '../wording/settings.ts';
-import { isTimeout } from '../wording/settings-text.ts';
-import { AND, ifKnown, joined } from './parts.ts';
+import { isTimeout, isTooSmall } from '../wording/settings-text.ts';
+import { ifKnown, joined } from './parts.ts';
 import { linesToPaste, type PastedCase } from './settings-lines.ts';
 
 type Measured = Pick<Run, 'target'>;
@@ -66,7 +66,7 @@ function timeoutsInShort(advice: readonly Recommendation[], settle: string | und
   ];
   const isEnough = needs.every(({ values }) => values[0] === heartbeat.current && values[1] === election.current);
   const isAssumed = heartbeat.cases !== undefined;
-  const columns = (title: string): string[] => [title, 'Heartbeat', 'Election timeout', 'Failover'];
+  const columns = (title: string): string[] => [title, 'Heartbeat', 'Election timeout', 'New leader after'];
   if (isKnown && isEnough) {
     const { when } = needs.at(-1)!;
     const reach = isAssumed
@@ -92,16 +92,17 @@ function timeoutsInShort(advice: readonly Recommendation[], settle: string | und
   ];
 }
 
-function quotaText({ answer, current, recommended, need, cases }: Recommendation): string {
+function quotaText(quota: Recommendation): string {
+  const { answer, current, recommended, need } = quota;
+  if (recommended === null) return 'For the quota, run etcdmark advise on this result.';
   const [from, to] = [settingText(current, 'bytes'), settingText(recommended, 'bytes')];
-  if (answer === 'set') return `Your cluster needs a quota of at least ${to}.`;
-  if (answer !== 'cannot tell') {
-    const action = { keep: `Keep the quota of ${to}`, change: `Raise the quota from ${from} to ${to}` };
-    return `${joined([action[answer], need?.because], ': ')}.`;
-  }
-  if (cases === undefined) return 'The quota is open, because the size of the database is unknown.';
-  const sizes = cases.map((one, i) => `${settingText(one.recommended, 'bytes')} ${i === 0 ? 'fits ' : ''}${one.when}`);
-  return `By estimate, a quota of ${AND.format(sizes)}. For your own cluster, add --nodes N.`;
+  const action = {
+    set: `Set a quota of ${to}`,
+    keep: `Keep the quota of ${to}`,
+    'cannot tell': `The quota of ${to} is too small`,
+    change: `Raise the quota from ${from} to ${to}`,
+  };
+  return `${joined([action[answer], need?.because], ': ')}.`;
 }
 
 /** The reasons, and the lines to paste. With a `run`, the answer has the table of the timeouts already. */
@@ -163,7 +164,13 @@ function settingCard(one: Recommendation): Card {
     one.answer === 'change' && !(setting in RAISED_ONLY) && paste(`${one.flag}=${recommended}`),
     note(`Source: ${source}`),
   ]);
-  return { ...BADGES[one.answer], title: `${setting}: ${values[one.answer]}.`, text, more };
+  const badge = isTooSmall(one) ? ({ mark: 'warning', badge: 'Too small' } as const) : BADGES[one.answer];
+  return {
+    ...badge,
+    title: `${setting}: ${isTooSmall(one) ? settingText(recommended, one.unit) : values[one.answer]}.`,
+    text,
+    more,
+  };
 }
 
 /** `2 GiB`, `100 ms`. */

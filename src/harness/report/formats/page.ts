@@ -126,7 +126,8 @@ async function answerHtml(block: Answer, place: Place): Promise<Html> {
   const about = [block.about, startedAt && formatInstant(startedAt)].filter(Boolean).join(' · ');
   const text = block.text.slice(lead.length);
   const [, headline = text, rest] = LONG_ANSWER.exec(text) ?? [];
-  const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${MARKS[verdict].word}`;
+  const word = block.isComputed ? 'Computed, not tested' : verdict && MARKS[verdict].word;
+  const chip = verdict && html`<span aria-hidden="true">${MARKS[verdict].sign}</span> ${word}`;
   const hasBars = checks.some(({ share }) => share !== undefined);
   const tiles =
     figures.length > 0 &&

@@ -2,6 +2,7 @@
 import type { Recommendation } from '../../results/run/index.ts';
 import { RAISED_ONLY } from '../../judge/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
+import { withDefaults } from '../../judge/timeouts.ts';
 
 export const SETTING_FORMATS = [
   'flags',
@@ -41,13 +42,13 @@ function defaultsOf(format: SettingFormat): typeof RAISED_ONLY {
   return { ...RAISED_ONLY, ...OWN_DEFAULTS[format] };
 }
 
-/** The advice for a cluster that has the defaults of its distribution. */
+/** The advice for a cluster whose settings are unknown. Many have raised their quota to etcd's maximum, so a smaller one is only a comment. */
 export function aboveDefaults(recommendations: readonly Advised[], format: SettingFormat): Advised[] {
-  return recommendations.map(({ setting, recommended }) => ({
-    setting,
-    recommended,
-    answer: Number(recommended) > defaultsOf(format)[setting]! ? 'change' : 'keep',
-  }));
+  return recommendations.map(({ setting, recommended }) => {
+    const isAbove = Number(recommended) > defaultsOf(format)[setting]!;
+    const mayLower = setting === QUOTA && Number(recommended) < DEFAULT_THRESHOLDS.quotaMax.value;
+    return { setting, recommended, answer: !isAbove ? 'keep' : mayLower ? 'set' : 'change' };
+  });
 }
 
 /**
@@ -61,6 +62,8 @@ export function pasteText(recommendations: readonly Advised[], format: SettingFo
   let comments = '';
   for (const one of recommendations) {
     const { setting, recommended, current } = one;
+    if (isTooSmall(one))
+      comments += `# ${setting}: ${recommended} is too small, and cannot be raised: enlarge the volume, or shrink the database.\n`;
     const together = isTimeout(one) ? recommendations.filter(isTimeout) : [one];
     if (!together.some(({ answer }) => answer === 'change' || answer === 'set')) continue;
     const value = minimums[setting];
@@ -77,14 +80,20 @@ export function pasteText(recommendations: readonly Advised[], format: SettingFo
 }
 
 function minimumsOf(recommendations: readonly Advised[], defaults: typeof RAISED_ONLY): typeof RAISED_ONLY {
-  const { electionMax, electionPerHeartbeat } = DEFAULT_THRESHOLDS;
-  const values = { ...defaults };
+  const values = { ...RAISED_ONLY };
   for (const { setting, recommended, current = null } of recommendations) {
     if (setting in values) values[setting] = Math.max(values[setting]!, Number(recommended), Number(current));
   }
-  values[HEARTBEAT] = Math.min(values[HEARTBEAT]!, electionMax.value / electionPerHeartbeat.value);
-  values[ELECTION] = Math.max(values[ELECTION]!, values[HEARTBEAT] * electionPerHeartbeat.value);
-  return values;
+  const { heartbeatMs, electionMs } = withDefaults(
+    { heartbeatMs: values[HEARTBEAT]!, electionMs: values[ELECTION]! },
+    { heartbeatMs: defaults[HEARTBEAT]!, electionMs: defaults[ELECTION]! },
+  );
+  return { [HEARTBEAT]: heartbeatMs, [ELECTION]: electionMs, [QUOTA]: Math.max(values[QUOTA]!, defaults[QUOTA]!) };
+}
+
+/** What the distribution has once the advice is pasted. Undefined for OpenShift, whose operator decides. */
+export function pastedElectionMs(recommendations: readonly Advised[], format: SettingFormat): number | undefined {
+  return format === 'openshift' ? undefined : minimumsOf(recommendations, defaultsOf(format))[ELECTION];
 }
 
 function settingsText(values: Readonly<Record<string, number>>, format: SettingFormat): string {
@@ -111,7 +120,9 @@ ${lines((name, value) => `Environment=${variable(name)}=${value}`)}`;
     case 'k3s':
     case 'rke2':
       return `# Add to /etc/rancher/${format}/config.yaml.d/etcd.yaml on every server.
-${restart(format === 'k3s' ? 'k3s' : 'rke2-server')}etcd-arg+:
+# An --etcd-arg in the unit wins over this file: if the unit has one, add these there instead.
+${restart(format === 'k3s' ? 'k3s' : 'rke2-server')}# Check: grep -E 'heartbeat|election|quota' /var/lib/rancher/${format}/server/db/etcd/config
+etcd-arg+:
 ${lines((name, value) => `  - ${quoted(`${name}=${value}`)}`)}`;
     // Source: Talos documentation, "etcd Maintenance".
     case 'talos':
@@ -120,12 +131,11 @@ ${restart('the node')}cluster:
   etcd:
     extraArgs:
 ${lines((name, value) => `      ${name}: ${quoted(value)}`)}`;
-    // Source: kubespray roles/etcd/templates/etcd.env.j2, which writes these after its own variables, so they win.
+    // Source: kubespray's etcd.env.j2 and kubeadm-config.v1beta4.yaml.j2. They share these variables, but not the keys of etcd_extra_vars.
     case 'kubespray':
-      return `# Merge into group_vars/all/etcd.yml of the inventory, from which Kubespray writes /etc/etcd.env.
-# To apply it now, also append each as NAME=VALUE to /etc/etcd.env.
-${restart('etcd')}${CHECK}etcd_extra_vars:
-${lines((name, value) => `  ${variable(name)}: ${quoted(value)}`)}`;
+      return `# Merge into group_vars/all/etcd.yml of the inventory, and remove these settings from etcd_extra_vars, which would win.
+# To apply it now, also set them in /etc/etcd.env, or in /etc/kubernetes/manifests/etcd.yaml if kubeadm runs etcd.
+${restart('etcd')}${lines((name, value) => `${variable(name).toLowerCase()}: ${quoted(value)}`)}`;
     case 'openshift':
       return openShiftText(values);
   }
@@ -141,18 +151,19 @@ function openShiftText(values: Readonly<Record<string, number>>): string {
   const lines = [
     (isRaised(HEARTBEAT) || isRaised(ELECTION)) &&
       `# OpenShift takes a profile instead of timeouts. Slower has a heartbeat of ${heartbeatMs} ms and an election timeout of ${electionMs} ms.
-# The operator restarts the members, one at a time.
+# The operator restarts the members, one at a time. Azure and IBM Cloud VPC have longer timeouts already.
 oc patch etcd/cluster --type=merge -p '{"spec": {"controlPlaneHardwareSpeed": "Slower"}}'`,
     (values[ELECTION] ?? 0) > electionMs &&
       `# That is not enough: the election timeout must be ${values[ELECTION]} ms, and no profile has that. Use a faster disk or network.`,
     isRaised(QUOTA) &&
-      `# The quota must be ${values[QUOTA]! / 2 ** 30} GiB, and OpenShift sets 8. See whether your release supports spec.backendQuotaGiB of etcd/cluster.`,
+      `# The quota must be ${values[QUOTA]! / 2 ** 30} GiB, and OpenShift sets 8. Shrink the database instead: spec.backendQuotaGiB of etcd/cluster
+# goes up to 16, cannot be lowered again, and may need a feature set that forbids upgrades.`,
   ].filter((line) => line !== false);
   return `${lines.join('\n') || '# Change nothing: the defaults of OpenShift are enough.'}\n`;
 }
 
 const MINIMUMS = '# These are minimums: keep a higher quota, and keep both timeouts if they are longer.\n';
-const CHECK = '# Check: journalctl -u etcd | grep "starting an etcd server" | tail -n 1\n';
+const CHECK = '# Check: journalctl -u etcd | grep -E "starting an etcd server|heartbeat =|election =" | tail -n 2\n';
 
 function restart(what: string): string {
   return `${MINIMUMS}# Then restart ${what}, one member at a time, each when the last is healthy again.\n`;
@@ -178,4 +189,9 @@ etcd:
 /** A string in YAML, also for a number. */
 function quoted(value: string | number): string {
   return JSON.stringify(String(value));
+}
+
+/** The present quota does not hold the database, and cannot be raised. */
+export function isTooSmall({ setting, answer, recommended }: Advised): boolean {
+  return setting === QUOTA && answer === 'cannot tell' && recommended !== null;
 }

@@ -5,8 +5,9 @@ import type { Case, Timed } from '../../judge/evidence.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { timeouts, timeoutsForPeers } from '../../judge/timeouts.ts';
 import type { Distance, ProbedPeer, TimeoutAdvice, TimeoutGround, TimeoutNeed } from '../../judge/timeouts.ts';
-import { countOf, formatBytes, formatCount, formatMs, formatNumber } from '../../results/run/index.ts';
+import { capitalized, countOf, formatBytes, formatCount, formatMs, formatNumber } from '../../results/run/index.ts';
 import { formatSeconds, type Evidence, type Probe, type Recommendation } from '../../results/run/index.ts';
+import { quotaCost, quotaReason, quotaSources } from './quota.ts';
 import { worded, type Wording } from './wording.ts';
 
 const { apiserverCompaction, quotaMax, retentionDefault, snapshotCount, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
@@ -55,19 +56,13 @@ const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' 
   'election-timeout': (advice) => ({
     ...timeout(advice, failoverText),
     ...(advice.recommended !== null && {
-      cost: `After a leader fails, writes fail for ${failoverText(Number(advice.recommended))}, until a new leader is elected`,
+      cost: leaderLossText(Number(advice.recommended)),
     }),
   }),
-  'quota-backend-bytes': ({ cases }) => ({
+  'quota-backend-bytes': ({ recommended }) => ({
     unit: 'bytes',
     source: quotaMax.source,
-    ...definedOf({
-      cases: cases?.map(({ nodes, quotaBytes }) => ({
-        when: `up to ${countOf(nodes, 'node')}`,
-        recommended: quotaBytes,
-      })),
-    }),
-    cost: 'A larger database uses more memory, and restarts, snapshots and defragmentation take longer',
+    cost: quotaCost(Number(recommended)),
   }),
   'auto-compaction-retention': ({ isByRevision }) => ({
     unit: isByRevision ? 'revisions' : 'duration',
@@ -99,10 +94,16 @@ export function failoverText(electionMs: number): string {
   return `${formatMs(electionMs)} to ${formatMs(2 * electionMs)}`;
 }
 
+/** Source: etcd's ReqTimeout in server/config/config.go, which is this plus two election timeouts. */
+const REQUEST_TIMEOUT_MS = 5_000;
+
+export function leaderLossText(electionMs: number): string {
+  const hangMs = REQUEST_TIMEOUT_MS + 2 * electionMs;
+  return `A lost leader is usually replaced after ${failoverText(electionMs)}. A write that was on its way to it can hang for ${formatMs(hangMs)}`;
+}
+
 function settleText(unknown: Ground): string {
   switch (unknown.id) {
-    case 'no-cluster':
-      return 'Describe your cluster with --nodes or --database-size. If this load is its usual one, ask etcdmark plan --run';
     case 'no-count':
       return 'Check the members’ command line. The default is 10,000 in etcd 3.6 and 100,000 before';
     case 'local-peers':
@@ -120,9 +121,7 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed, string> = {
   'round-trips': ({ measured }) => `${electionPerRtt.value} round trips of ${formatMs(measured)}`,
   heartbeats: ({ measured }) => `${electionPerHeartbeat.value} heartbeats of ${formatMs(measured)}`,
   stall: ({ measured }) => `to outlast a sync of ${formatMs(measured)}; fix the disk first`,
-  planned: ({ measured }) => `the plan for your cluster needs ${formatBytes(measured)}`,
-  has: ({ measured, isNearQuota }) =>
-    `the database has ${formatBytes(measured)}${isNearQuota ? ', too near the quota' : ''}`,
+  quota: ({ advice }) => quotaReason(advice),
 };
 
 /** The grounds whose figure is stored beside the text. */
@@ -173,14 +172,11 @@ const GROUNDS: Wording<Ground, string> = {
   'no-rtt': () => 'The peer round trip was not measured',
   heartbeat: ({ measured }) => `Heartbeat interval of ${formatMs(measured)}`,
 
-  'no-cluster': () =>
-    'The size of your cluster is unknown. The estimates are those of etcdmark plan: usual objects without those of operators, and two years of growth',
-  'over-maximum': ({ measured }) =>
-    `The database needs a quota of ${formatBytes(measured)}, above the ${formatBytes(quotaMax.value)} that etcd recommends as the maximum: make it smaller if you can`,
+  quota: ({ advice }) => [capitalized(quotaReason(advice)), quotaSources(advice)].filter(Boolean).join('. '),
   'planned-quota': ({ measured }) => `The plan for your cluster needs a quota of ${formatBytes(measured)}`,
   'present-size': ({ measured }) => `The database has ${formatBytes(measured)} now`,
   'lasting-load': ({ measured }) =>
-    `If the load of this test never ended, it would make a database of about ${formatBytes(measured)}`,
+    `If the load of this test never ended, the database would have about ${formatBytes(measured)}`,
 
   'apiserver-compacts': () => `kube-apiserver compacts the history every ${formatSeconds(apiserverCompaction.value)}`,
   'without-kubernetes': () =>

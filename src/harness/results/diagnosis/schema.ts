@@ -56,7 +56,7 @@ const MemberInfoSchema = object({
   ...fields(text.optional(), 'id', 'version'),
   isLearner: flag.optional(),
   /** As its log tells. */
-  electionMs: number.optional(),
+  ...fields(number.optional(), 'heartbeatMs', 'electionMs'),
   ...fields(text.optional(), 'distribution', 'dataDirectory', 'walDirectory'),
   /** When its log begins, in seconds from the start. */
   loggedFromT: number.optional(),

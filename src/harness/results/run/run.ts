@@ -333,27 +333,41 @@ const PeerRttSchema = storedObject({
 });
 export type PeerRtt = z.infer<typeof PeerRttSchema>;
 
+const LoadKindSchema = storedObject({
+  name: z.string(),
+  count,
+  valueBytes: z.number().nonnegative(),
+  sizeSigma: z.number().nonnegative(),
+  updatesPerS: z.number().nonnegative(),
+  createsPerS: z.number().nonnegative(),
+  /** Nothing deletes what the load creates. */
+  isKept: z.boolean(),
+  /** Of the created ones, if it is neither all nor none. */
+  keptShare: z.number().nonnegative().optional(),
+  /** Only if the size is a guess: how many times larger it may be. */
+  sizeSpread: z.number().positive().optional(),
+});
+
 /** What the load keeps in etcd if it goes on. */
 const LoadObjectsSchema = storedObject({
-  kinds: z.array(
-    storedObject({
-      name: z.string(),
-      count,
-      valueBytes: z.number().nonnegative(),
-      sizeSigma: z.number().nonnegative(),
-      updatesPerS: z.number().nonnegative(),
-      createsPerS: z.number().nonnegative(),
-      /** Nothing deletes what the load creates. */
-      isKept: z.boolean(),
-      /** Of the created ones, if it is neither all nor none. */
-      keptShare: z.number().nonnegative().optional(),
-      /** Only if the size is a guess: how many times larger it may be. */
-      sizeSpread: z.number().positive().optional(),
-    }),
-  ),
+  kinds: z.array(LoadKindSchema),
+  /** The size of the usual cluster beneath the load. Releases up to 1.1.0 stored neither this nor `parts`. */
+  usualCluster: storedObject({ nodes: count, pods: count }).optional(),
+  /** The objects besides those of the usual cluster. Without `growsWith`, they are a part of a cluster. `most` is as below. */
+  parts: z
+    .array(
+      LoadKindSchema.extend({
+        count: z.number().nonnegative(),
+        growsWith: z.enum(['jobs', 'load']).optional(),
+        isFinished: z.boolean().optional(),
+        most: count.optional(),
+      }),
+    )
+    .optional(),
   /** What CI jobs have of those. Of a finished part, there would be `count`, but no more than `most` stay for `keptS`. */
   jobs: storedObject({
     atOnce: count,
+    durationS: z.number().nonnegative().optional(),
     keptS: z.number().nonnegative().optional(),
     parts: z.array(
       storedObject({

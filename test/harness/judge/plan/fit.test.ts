@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { findDiskModel, flatLimit, type DiskModel } from '../../../../src/common/disk-models/index.ts';
 import { judgeFit, mayCarry } from '../../../../src/harness/judge/plan/fit.ts';
 import { judgeModel, judgeRunOnModel } from '../../../../src/harness/judge/disk-models.ts';
-import { bestOf, diskNeed, growthFactor, grownLoad, IDLE_CLUSTER } from '../../../../src/harness/judge/plan/index.ts';
+import { bestOf, diskNeed, growthFactor, IDLE_CLUSTER } from '../../../../src/harness/judge/plan/index.ts';
 import { member, RUN } from '../gate/runs.ts';
 
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
@@ -75,9 +75,14 @@ it('counts burst credits only while the usual load leaves them full', () => {
 });
 
 it('tells how far a cluster can grow until a disk misses its minimum', () => {
-  const gp3 = findDiskModel('gp3');
-  const factor = growthFactor(gp3, (by) => grownLoad(LOAD, by))!;
-  const [before, after] = [0.95, 1.05].map((share) => diskNeed(grownLoad(LOAD, share * factor), 1).minimum.iops);
+  const grown = (by: number) => ({
+    ...LOAD,
+    writesPerS: by * LOAD.writesPerS,
+    walBytesPerS: by * LOAD.walBytesPerS,
+    pods: by * LOAD.pods,
+  });
+  const factor = growthFactor(findDiskModel('gp3'), grown)!;
+  const [before, after] = [0.95, 1.05].map((share) => diskNeed(grown(share * factor), 1).minimum.iops);
   expect([before! <= 3000, after! > 3000]).toEqual([true, true]);
   expect(growthFactor(findDiskModel('hdd'), () => LOAD)).toBe(0);
 });

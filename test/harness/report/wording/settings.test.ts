@@ -23,10 +23,10 @@ it('states the cost of a longer election timeout, also for each network', () => 
 
 it.each<[string, RegExp, Run, Facts?]>([
   ['election-timeout', /fdatasync p99 .*\nFix the slow disk first/, { ...remote, disk: slowDisk }],
-  ['quota-backend-bytes', /above the 8 GiB/, remote, { plannedQuotaBytes: 10 * GIB }],
+  ['quota-backend-bytes', /etcd recommends no more/, remote, { plannedQuotaBytes: 10 * GIB }],
   [
     'quota-backend-bytes',
-    /size of your cluster is unknown.*\nIf the load .* never ended.* 3 GiB/,
+    /operators were not measured.*\nIf the load .* never ended.* 3 GiB/,
     bundled,
     { expectedDbBytes: 3 * GIB },
   ],

@@ -4,14 +4,35 @@ import { quotaShare, type Case, type Found } from '../case.ts';
 import { ofKind, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 
+/** `members` have the smallest. */
+export type UnequalQuotas = Readonly<{ members: string[]; smallestBytes: number; largestBytes: number }>;
+
+export function unequalQuotas({ members }: Case): UnequalQuotas | undefined {
+  const known = members.flatMap(({ answered }) => answered.slice(-1)).filter(({ quotaBytes = 0 }) => quotaBytes > 0);
+  const smallestBytes = Math.min(...known.map(({ quotaBytes }) => quotaBytes!));
+  const largestBytes = Math.max(...known.map(({ quotaBytes }) => quotaBytes!));
+  const smallest = known.filter(({ quotaBytes }) => quotaBytes === smallestBytes).map(({ member }) => member);
+  return smallestBytes < largestBytes ? { members: smallest, smallestBytes, largestBytes } : undefined;
+}
+
+/** The quota of the other members would hold this file. */
+function smallerQuota(context: Case, last: MemberSample): QuotaCause | undefined {
+  const unequal = unequalQuotas(context);
+  const { databaseBytes = 0 } = last;
+  if (unequal === undefined || databaseBytes >= unequal.largestBytes) return undefined;
+  if (!isNearQuota(databaseBytes, unequal.smallestBytes, context.limits)) return undefined;
+  return { id: 'smaller-quota', cause: 'quota', member: unequal.members[0]!, ...unequal, last };
+}
+
 export type QuotaCause =
+  | Found<'smaller-quota', UnequalQuotas & { last: MemberSample }>
   | Found<'no-space', { last: MemberSample }>
   | Found<'was-full', { event: MemberEvent; fromS: number; remedy: 'clear-alarm' | 'plan-quota' }>
   | Found<'near-quota', { last: MemberSample; measured: number; isFull: boolean }>;
 
-export function noSpace({ members }: Case): QuotaCause | undefined {
-  const last = members.map(({ answered }) => answered.at(-1)).find((one) => one?.alarms?.includes('NOSPACE'));
-  return last && { id: 'no-space', cause: 'quota', member: last.member, last };
+export function noSpace(context: Case): QuotaCause | undefined {
+  const last = context.members.map(({ answered }) => answered.at(-1)).find((one) => one?.alarms?.includes('NOSPACE'));
+  return last && (smallerQuota(context, last) ?? { id: 'no-space', cause: 'quota', member: last.member, last });
 }
 
 export function wasFull({ events }: Case): QuotaCause | undefined {
@@ -24,12 +45,23 @@ export function wasFull({ events }: Case): QuotaCause | undefined {
 }
 
 /** A database that still takes writes makes nothing slow, so it is the cause of a run only if it ended that. */
-export function nearQuota({ members, limits, miss }: Case): QuotaCause | undefined {
+export function nearQuota(context: Case): QuotaCause | undefined {
+  const { members, limits, miss } = context;
   if (miss?.isStoppedAtQuota === false) return undefined;
   const last = members
     .map(({ answered }) => answered.at(-1))
     .find((one) => isNearQuota(one?.databaseBytes ?? 0, one?.quotaBytes ?? 0, limits));
   if (last === undefined) return undefined;
   const [measured, needed] = [quotaShare(last), limits.quotaFullShare.value];
-  return { id: 'near-quota', cause: 'quota', member: last.member, measured, needed, last, isFull: measured >= 1 };
+  return (
+    smallerQuota(context, last) ?? {
+      id: 'near-quota',
+      cause: 'quota',
+      member: last.member,
+      measured,
+      needed,
+      last,
+      isFull: measured >= 1,
+    }
+  );
 }

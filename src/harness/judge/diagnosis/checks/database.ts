@@ -1,6 +1,7 @@
 /** Checks of the size and the content of the database. */
 import { isNearQuota } from '../../quota.ts';
 import { quotaShare } from '../case.ts';
+import { unequalQuotas, type UnequalQuotas } from '../causes/quota.ts';
 import type { ObjectKind } from '../../../results/diagnosis/facts.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 import { passesIf, unanswered, type CheckRule } from './check.ts';
@@ -15,6 +16,15 @@ export const quota: CheckRule<'room in the database', { measured: number; fileBy
     const { databaseBytes: fileBytes, quotaBytes } = fullest;
     const outcome = passesIf(!isNearQuota(fileBytes, quotaBytes, limits), unanswered(context));
     return { ...outcome, measured: quotaShare(fullest), needed, fileBytes, quotaBytes };
+  },
+};
+
+export const equalQuotas: CheckRule<'equal quotas', UnequalQuotas> = {
+  id: 'equal quotas',
+  source: 'etcd documentation, "Maintenance": the alarm of one member holds for the whole cluster',
+  check(context) {
+    const unequal = unequalQuotas(context);
+    return unequal && { verdict: 'fail', ...unequal };
   },
 };
 

@@ -1,5 +1,6 @@
 /** Checks of the members and their leader. */
 import { earlierChanges, isWatched } from '../case.ts';
+import { stallTimeouts } from '../stall-timeouts.ts';
 import { passesIf, unanswered, type CheckRule } from './check.ts';
 
 export const memberCount: CheckRule<'odd number of members', { voting: number; tolerated: number }> = {
@@ -60,16 +61,22 @@ export const leaderChanges: CheckRule<'stable leader', { count: number; upS?: nu
 };
 
 /** Only members of this machine and logs tell the flags. */
-export const electionTimeout: CheckRule<'election timeout', { member: string; measured: number; needed: number }> = {
+export const electionTimeout: CheckRule<
+  'election timeout',
+  { member: string; measured: number; needed: number; stallMs?: number }
+> = {
   id: 'election timeout',
   limit: 'electionDefault',
-  check({ timeline: { members } }, usualMs) {
-    const known = members.flatMap(({ name, local, electionMs }) =>
+  check(context, usualMs) {
+    const known = context.timeline.members.flatMap(({ name, local, electionMs }) =>
       local === undefined && electionMs === undefined
         ? []
         : [{ member: name, measured: (local ? local.electionMs : electionMs) ?? usualMs }],
     );
     const [shortest] = known.sort((a, b) => a.measured - b.measured);
+    const stopgap = stallTimeouts(context);
+    if (shortest && stopgap)
+      return { verdict: 'fail', ...shortest, needed: stopgap.electionMs, stallMs: stopgap.stallMs };
     return shortest && { ...passesIf(shortest.measured >= usualMs), ...shortest, needed: usualMs };
   },
 };

@@ -39,6 +39,8 @@ const FOUND: Wording<CheckRuling, string, Case> = {
   },
   'room in the database': ({ fileBytes, quotaBytes, measured }) =>
     `${formatBytes(fileBytes)} of ${formatBytes(quotaBytes)} (${formatShare(measured)})`,
+  'equal quotas': ({ members, smallestBytes, largestBytes }) =>
+    `The quota of ${namesText(members)} is ${formatBytes(smallestBytes)}, and that of others ${formatBytes(largestBytes)}`,
   growth: ({ leftS }) =>
     leftS === Infinity
       ? 'The database does not grow'
@@ -80,7 +82,11 @@ const FOUND: Wording<CheckRuling, string, Case> = {
 /** Continues the text of a check that failed. */
 const ADVICE: Partial<Wording<CheckRuling, string>> = {
   'odd number of members': ({ voting }) => `, as ${voting - 1} would. One more or one less is better`,
-  'election timeout': ({ needed }) => `: short delays change the leader. etcd's default is ${formatMs(needed)}`,
+  'election timeout': ({ needed, stallMs }) =>
+    stallMs === undefined
+      ? `: short delays change the leader. etcd's default is ${formatMs(needed)}`
+      : `: a sync of up to ${formatMs(stallMs)} needs ${formatMs(needed)}`,
+  'equal quotas': () => ': the smallest one stops the whole cluster, so give all members the largest',
   fragmentation: () => ': etcdmark runbook defragment',
   certificates: () => ': etcdmark runbook renew-certificates',
   'closed client port': () => ': set --client-cert-auth, or close it with a firewall',

@@ -1,4 +1,5 @@
 /** The words for the disk of a member. */
+import { stallTimeouts } from '../../../judge/diagnosis/stall-timeouts.ts';
 import { shellWord } from '../../../../common/base/shell.ts';
 import type { Case } from '../../../judge/diagnosis/case.ts';
 import type { DiskCause, Neighbour } from '../../../judge/diagnosis/causes/disk.ts';
@@ -70,7 +71,8 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
       detail: neighbour ? `${writerText(neighbour)} ${detail}` : detail,
       remark: length > 1 && others.length === length - 1 && `All ${length} members are affected.`,
       evidence,
-      steps,
+      // A run has its own advice on settings.
+      steps: [...steps, !context.miss && stopgapStep(context)],
     };
   },
   'disk-or-cpu': ({ disk: { member, check } }) => ({
@@ -115,6 +117,14 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
     };
   },
 };
+
+function stopgapStep(context: Case): string | undefined {
+  const timeouts = stallTimeouts(context);
+  return (
+    timeouts &&
+    `Until the disk is fixed, raise --election-timeout to at least ${timeouts.electionMs} on all members, in whole heartbeats. That keeps the leader, but delays every failover`
+  );
+}
 
 function sharingText({ disks, bytesPerS, ownBytesPerS }: Neighbour): string {
   return `${disks.join(', ')} moved ${formatBytes(bytesPerS)} a second; etcd wrote ${formatBytes(ownBytesPerS)} of it.`;

@@ -79,6 +79,15 @@ function systemdText(restarts: number): string | false {
 }
 
 export const QUOTA: Wording<QuotaCause, Parts, Case> = {
+  'smaller-quota': ({ members, smallestBytes, largestBytes, last }) => ({
+    because: `the quota of ${namesText(members)} is too small for the database`,
+    detail: `It is ${formatBytes(smallestBytes)}, and other members have ${formatBytes(largestBytes)}. One full member stops all writes`,
+    evidence: [fileText(last)],
+    steps: [
+      `Restart ${namesText(members)} with --quota-backend-bytes=${largestBytes}, one member at a time`,
+      'If etcdctl alarm list then shows only NOSPACE, clear it: etcdctl alarm disarm',
+    ],
+  }),
   'no-space': ({ member, last }) => ({
     because: 'the database is full, so etcd refuses all writes',
     opening: 'capital',

@@ -1,0 +1,29 @@
+/** The timeouts that outlast the stalls of a slow disk, by the rule of probes and runs. */
+import { definedOf } from '../../../common/base/defined.ts';
+import { longestOf } from '../../results/diagnosis/events.ts';
+import { latencyOfBuckets } from '../../results/run/buckets.ts';
+import { longestMs } from '../disk/bounds.ts';
+import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
+import { plannedTimeouts } from '../timeouts.ts';
+import type { Case, Observed } from './case.ts';
+import { loggedSyncs, memberDisks } from './member-disk.ts';
+
+/** Undefined if the present timeouts outlast them. Unknown ones are taken for etcd's defaults. */
+export function stallTimeouts(context: Case): Record<'stallMs' | 'heartbeatMs' | 'electionMs', number> | undefined {
+  const faulty = memberDisks(context).filter(({ isFault }) => isFault);
+  const stallMs = Math.max(0, ...faulty.map(({ member }) => longestSyncMs(member)));
+  const { members } = context.timeline;
+  const known = members.flatMap(({ local, electionMs }) => local?.electionMs ?? electionMs ?? []);
+  const electionTimeoutMs = known.length > 0 ? Math.min(...known) : DEFAULT_THRESHOLDS.electionDefault.value;
+  const heartbeatIntervalMs = members.map(({ local, heartbeatMs }) => local?.heartbeatMs ?? heartbeatMs).find(Boolean);
+  const settings = definedOf({ electionTimeoutMs, heartbeatIntervalMs });
+  const timeouts = plannedTimeouts(0, stallMs, settings);
+  return timeouts.electionMs > plannedTimeouts(0, 0, settings).electionMs ? { stallMs, ...timeouts } : undefined;
+}
+
+/** A log has the time itself, and a histogram an upper bound. */
+function longestSyncMs(member: Observed): number {
+  const [leastMs = 0, mostMs = 0] =
+    longestMs(...member.answered.map(({ syncs }) => syncs && latencyOfBuckets(syncs))) ?? [];
+  return Math.max(longestOf(loggedSyncs(member))?.ms ?? 0, Number.isFinite(mostMs) ? mostMs : leastMs);
+}

@@ -1,0 +1,125 @@
+/** The quota and the timeouts that plans and diagnoses advise, and the calls around them. */
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { render } from '../../../src/harness/index.ts';
+import { adviseQuota } from '../../../src/harness/judge/quota.ts';
+import { plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
+import { pasteText } from '../../../src/harness/report/wording/settings-text.ts';
+import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts';
+import { runCli } from '../../support/cli.ts';
+import { merged } from '../judge/merged-settings.ts';
+import { fileSaver, planned } from './planned.ts';
+
+const GIB = 2 ** 30;
+const save = fileSaver();
+
+it.each([
+  [{}, 'operators', 2, 8],
+  [{ isMeasured: true }, 'objects', 2, 2],
+  [{ isMeasured: true, quotaBytes: GIB }, 'objects', 2, 2],
+  [{ quotaBytes: 16 * GIB }, 'objects', 2, 16],
+  [{ volumeBytes: 10 * GIB }, 'volume', 2, 4],
+  [{ volumeBytes: 10 * GIB, databaseBytes: 5 * GIB }, 'volume', 8, 4],
+  [{ volumeBytes: 10 * GIB, quotaBytes: 8 * GIB }, 'volume', 2, 8],
+  [{ databaseBytes: 12 * GIB }, 'maximum', 16, 8],
+  [{ fileBytes: 9 * GIB }, 'objects', 12, 12],
+])('a database of 1 GiB with %j: for the %s, it needs %i GiB and gets %i', (facts, id, needed, recommended) => {
+  expect(adviseQuota({ databaseBytes: GIB, isMeasured: false, ...facts })).toMatchObject({
+    id,
+    neededBytes: needed * GIB,
+    recommendedBytes: recommended * GIB,
+  });
+});
+
+it.each([
+  ['--nodes=400 --disk=gp3:10GiB', /^✓ Keep it.* Quota 4 GiB: .*need 2 GiB, and the volume holds no more/],
+  [
+    '--nodes=1000 --disk=gp3:50GiB --quota=2GiB',
+    /raise it from 2 GiB to 8 GiB.* lasts until 20\d\d-\d\d .*the volume holds it/,
+  ],
+  ['--nodes=100 --disk=gp3:10GiB --quota=8GiB', /the volume must grow to 16.4 GiB to hold 8 GiB/],
+  [
+    '--nodes=10 --disk=gp2:20GiB --months=0',
+    /Enlarge it from 20 to [4-6]0 GiB now, or change to gp3: .* burst credits/,
+  ],
+  ['--nodes=300 --set=jobs=200 --disk=gp3', /main assumption: job duration of 20 s/],
+  ['--nodes=50 --set=jobs=200 --what-if=jobs=500 --disk=gp3', /Cluster 50 nodes, 1,500 pods, jobs=500/],
+  ['--nodes=6 --disk=hdd --format=openshift', /^# hdd fails this plan/],
+  ['--nodes=6 --disk=hdd --format=flags', /^--.*etcdmark: hdd fails this plan/],
+  ['--nodes=100 --disk=gp3 --format=k3s', /etcd-arg\+: - "quota-backend-bytes=8589934592" $/],
+  ['--nodes=100 --disk=gp3:10GiB --format=k3s', /^# quota-backend-bytes: at least 4294967296[^#]*higher. $/],
+  ['--object=big=10:2MB --disk=gp3', /--max-request-bytes/],
+  ['--set=system=tekton --set=keep-finished=0 --disk=gp3', /at a time fit/],
+])('plan %s', async (flags, text) => {
+  const { exitCode, stdout, stderr } = await runCli(['plan', ...flags.split(' ')]);
+  expect([exitCode, (stdout + stderr).replace(/\s+/g, ' ')]).toEqual([0, expect.stringMatching(text)]);
+});
+
+it.each([
+  ['--nodes=5 --what-if=jobs=5', '--set jobs=200'],
+  ['--set=system=tekton --set=keep-finished=never', 'such as 30d'],
+  ['--nodes=5 --zones=3', '--peer-rtt-ms 2'],
+])('plan %s is refused with what to type', async (flags, text) => {
+  expect(await runCli(['plan', ...flags.split(' ')])).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining(text) as string,
+  });
+});
+
+it('ignores an empty date of prices, with a warning', async () => {
+  const { prices, warnings } = await planned(
+    '--nodes=5',
+    '--disk=gp3',
+    '--prices',
+    save('p.yaml', 'asOf:\ndisks: { gp3: { perGiB: 1 } }'),
+  );
+  expect([prices.asOf, warnings]).toEqual([undefined, [expect.stringContaining('asOf has no value')]]);
+});
+
+it('lets Argo write a Workflow at most every ten seconds', async () => {
+  const { kinds } = await planned('--set=system=argo', '--set=tasks=200', '--disk=gp3');
+  expect(kinds.find(({ name }) => name.startsWith('workflows.'))!.writesPerS).toBeCloseTo(21, 0);
+});
+
+it('opens its page with the disks, the growth and the settings, and no badge of a test', async () => {
+  const page = await render(await planned('--nodes=300', '--disk=nvme,ssd,gp3,io2'), 'html');
+  expect(page).toMatch(
+    /Computed, not tested.*Main risk.*nvme-plp.*assumed.*without the machines.*Database by month.*8589934592.*What each member needs/s,
+  );
+});
+
+it.each([
+  ['flags', 100, 5_400],
+  ['k3s', 500, 6_500],
+  ['kubespray', 250, 5_750],
+] as const)('a sync of 2.6 s takes whole heartbeats of %s', (format, heartbeat, election) => {
+  const { heartbeatMs, electionMs } = plannedTimeouts(1, 2_600, {});
+  const text = pasteText(
+    [
+      { setting: 'heartbeat-interval', answer: 'change', recommended: heartbeatMs },
+      { setting: 'election-timeout', answer: 'change', recommended: electionMs },
+    ],
+    format,
+  );
+  expect(merged(text, format)).toMatchObject({
+    'heartbeat-interval': `${heartbeat}`,
+    'election-timeout': `${election}`,
+  });
+});
+
+async function diagnosed(flag: string, name: string): Promise<Diagnosis> {
+  const { stdout } = await runCli(['diagnose', '--offline', flag, join(import.meta.dirname, 'cases', name), '--json']);
+  return JSON.parse(stdout) as Diagnosis;
+}
+
+it('a stall of 2.4 s in a log gets the election timeout of a probe', async () => {
+  const { cause, checks, steps } = await diagnosed('--log', 'stall-over-timeout.txt');
+  expect([cause, checks.find(({ name }) => name === 'election timeout')?.verdict]).toEqual(['disk', 'fail']);
+  expect(steps.join()).toMatch(/--election-timeout to at least 5[01]00 /);
+});
+
+it('a member with a smaller quota is named, and gets that of the others', async () => {
+  const { member, checks, steps } = await diagnosed('--metrics', 'unequal-quotas');
+  expect([member, checks.find(({ name }) => name === 'equal quotas')?.verdict]).toEqual(['m3.txt', 'fail']);
+  expect(steps[0]).toContain('Restart m3.txt with --quota-backend-bytes=8589934592');
+});

@@ -1,0 +1,136 @@
+/** What must hold for the plan of every cluster, through the public functions. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { capacityFacts, objectsOf, plannedSize } from '../../../src/harness/capacity/index.ts';
+import { plan, type PlanOptions } from '../../../src/harness/index.ts';
+import { loadProfiles } from '../../../src/harness/profiles/load.ts';
+import { advised } from '../../../src/harness/report/wording/run/result.ts';
+import { serializeRun, type Run } from '../../../src/harness/results/run/index.ts';
+import { buildRun } from '../../support/run-builder.ts';
+import { fileSaver } from '../capacity/planned.ts';
+
+const save = fileSaver();
+const GIB = 2 ** 30;
+const SYSTEMS: Record<string, string>[] = [
+  {},
+  { 'job-duration': '10m' },
+  { system: 'tekton', 'run-size': '20kB', 'task-size': '10kB' },
+];
+const clusters = fc.record({
+  nodes: fc.integer({ min: 3, max: 700 }),
+  jobs: fc.oneof(fc.constant(0), fc.integer({ min: 20, max: 300 }), fc.integer({ min: 20, max: 300 })),
+  system: fc.constantFrom(...SYSTEMS),
+});
+type Cluster = typeof clusters extends fc.Arbitrary<infer One> ? One : never;
+
+const parametersOf = ({ jobs, system }: Cluster): Record<string, string> =>
+  jobs === 0 ? {} : { ...system, jobs: String(jobs) };
+const planOf = (cluster: Cluster, more: PlanOptions = {}) =>
+  plan({ nodes: cluster.nodes, set: parametersOf(cluster), disk: 'gp3', ...more });
+
+function law(name: string, check: (cluster: Cluster) => Promise<void>): void {
+  const examples: [Cluster][] = [[{ nodes: 50, jobs: 200, system: {} }]];
+  it(name, () =>
+    fc.assert(fc.asyncProperty(clusters, check), {
+      numRuns: Number(process.env['LAW_RUNS'] ?? 3),
+      seed: 1,
+      examples,
+      endOnFailure: true,
+    }),
+  );
+}
+
+async function needsOf(planned: ReturnType<typeof plan>): Promise<number[]> {
+  const { order, diskSizeBytes, quotaBytes } = plannedSize(await planned);
+  return [order.databaseBytes.value, order.burstWritesPerS, order.iops, order.mibPerS, diskSizeBytes, quotaBytes.value];
+}
+
+async function expectAlike(one: ReturnType<typeof plan>, other: ReturnType<typeof plan>): Promise<void> {
+  const [needs, others] = [await needsOf(one), await needsOf(other)];
+  const isAlike = needs.map((need, i) => Math.abs(need / others[i]! - 1) <= 0.05);
+  expect(isAlike, `${needs.join()} and ${others.join()}`).not.toContain(false);
+}
+
+function runOf(cluster: Cluster, rttMs = 2): Run {
+  const stated = { nodes: cluster.nodes, parameters: parametersOf(cluster) };
+  const [profile] = loadProfiles([cluster.jobs === 0 ? 'steady-state' : 'ci-200-jobs'], stated);
+  const { disk: _disk, ...built } = buildRun({ durationS: 1 });
+  const target = { kind: 'etcd', version: '3.6.16', members: 3, endpoints: [] } as Run['target'];
+  const run = { ...built, cluster: stated, target, server: { ...built.server, dbSizeBytes: 20_480 } };
+  return advised(run, { ...capacityFacts(run, objectsOf(profile!, {})), peerRtt: { meanMs: rttMs, source: 'flag' } });
+}
+
+law('--what-if nodes gives the plan of --nodes', (cluster) =>
+  expectAlike(planOf({ ...cluster, nodes: 10 }, { whatIf: { nodes: cluster.nodes } }), planOf(cluster)),
+);
+
+law('--what-if jobs gives the plan of --set jobs', (cluster) =>
+  expectAlike(
+    planOf({ ...cluster, jobs: cluster.jobs || 20 }, { whatIf: { jobs: 500 } }),
+    planOf({ ...cluster, jobs: 500 }),
+  ),
+);
+
+law('growth by date gives the plan of the grown cluster', (cluster) =>
+  expectAlike(
+    planOf(cluster, { growth: '100%', months: 2 }),
+    planOf({ ...cluster, nodes: 4 * cluster.nodes, jobs: 4 * cluster.jobs }, { months: 0 }),
+  ),
+);
+
+law('a stored run gives the plan of its cluster', (cluster) =>
+  expectAlike(plan({ run: save('run.json', serializeRun(runOf(cluster))), disk: 'gp3' }), planOf(cluster)),
+);
+
+law('more of anything never needs less', async (cluster) => {
+  const { nodes, jobs } = cluster;
+  const expectOrdered = (less: number[], more: number[]) =>
+    expect(
+      more.map((need, i) => need >= less[i]!),
+      `${less.join()} became ${more.join()}`,
+    ).not.toContain(false);
+  const needs = await needsOf(planOf(cluster));
+  expectOrdered(await needsOf(planOf({ ...cluster, jobs: 0 })), await needsOf(planOf({ ...cluster, jobs: 1 })));
+  for (const more of [{ nodes: nodes + 1 }, { jobs: jobs + 1 }])
+    expectOrdered(needs, await needsOf(planOf({ ...cluster, ...more })));
+  expectOrdered(needs, await needsOf(planOf(cluster, { months: 25 })));
+});
+
+law('the order passes when it is typed back', async (cluster) => {
+  for (const disk of ['io2,hdd', 'gp3:4GiB', 'gp2:20GiB']) {
+    const { order } = await planOf(cluster, { disk });
+    if (order.disk === null) continue;
+    const { verdict, disks } = await planOf(cluster, { disk: order.volume ?? order.disk });
+    // The latency of io2 is only promised, so it never passes.
+    expect([disks[0]!.meetsOrder, verdict], disk).toEqual([true, order.disk === 'io2' ? 'inconclusive' : 'pass']);
+  }
+});
+
+law('no volume of a third of the order passes', async (cluster) => {
+  for (const [disk, unit, figure] of [
+    ['gp2:1GiB', 'GiB', 'sizeGiB'],
+    ['io2:100iops', 'iops', 'iops'],
+  ] as const) {
+    const { disks } = await planOf({ ...cluster, jobs: 0 }, { disk });
+    // Without an order, not even the largest gp2 may pass.
+    const smaller = disks[1] ? Math.round(disks[1][figure]! / 3) : 16_000;
+    expect((await planOf({ ...cluster, jobs: 0 }, { disk: `${disk.slice(0, 4)}${smaller}${unit}` })).verdict).not.toBe(
+      'pass',
+    );
+  }
+});
+
+law('the jobs that are said to fit do, and a tenth more do not', async (cluster) => {
+  const { jobsFit } = await planOf({ ...cluster, jobs: cluster.jobs || 200 });
+  const { jobs } = jobsFit!.quotas.at(-1)!;
+  const planWith = (share: number) => planOf({ ...cluster, jobs: Math.ceil(share * jobs) }, { disk: 'gp3,io2' });
+  expect(await planWith(1)).toMatchObject({ verdict: 'pass', quotaBytes: { value: 8 * GIB } });
+  expect((await planWith(1.1)).verdict).not.toBe('pass');
+});
+
+law('a run and a plan give the same settings', async (cluster) => {
+  const peerRttMs = cluster.nodes;
+  const { settings } = await planOf(cluster, { peerRttMs });
+  const values = (all: typeof settings) => all.slice(0, 3).map(({ setting, recommended }) => [setting, recommended]);
+  expect(values(runOf(cluster, peerRttMs).recommendations)).toEqual(values(settings));
+});
