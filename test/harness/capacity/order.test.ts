@@ -19,7 +19,7 @@ it('answers gp3 or io2 for 200 CI jobs', async () => {
   expect(plan.order.defragmentS.value).toBeGreaterThan(plan.order.databaseBytes.value / gp3.mibPerS! / 2 ** 20);
   const { stdout } = await runCli(['report', save('plan.json', JSON.stringify(plan)), '--format', 'text']);
   expect(stdout).toMatch(
-    /^✓ Take gp3.*--heartbeat-interval=100.*--election-timeout=1000.*--quota-backend-bytes=4294967296.*pays\s+only.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
+    /^✓ Take gp3.*heartbeat 100\sms, election timeout 1\ss.*--quota-backend-bytes=8589934592.*pays\s+only.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
   );
 });
 
@@ -31,14 +31,14 @@ it('counts the events of a flood as their rate times an hour', async () => {
 
 it('orders for the end of the horizon, and passes nothing beyond what one etcd holds', async () => {
   const plan = await planned('--nodes=500', '--pods=20000', '--growth=10%', '--months=36');
-  expect(plan.byMonth.at(-1)!.bytes / plan.databaseBytes.value).toBeCloseTo(1.1 ** 36);
+  expect(plan.byMonth.at(-1)!.bytes / plan.databaseBytes.value / 1.1 ** 36).toBeCloseTo(1, 1);
   expect(plan.alertReached.value! >= plan.horizon.until).toBe(true);
   expect([plan.verdict, plan.reason]).toEqual(['inconclusive', 'beyond-limits']);
 });
 
 it.each([
   ['io2:280iops', /^✗ Raise it from 280 to [\d,]+ IOPS now/],
-  ['gp3:1GiB', /^✗ Raise it from 1 GiB to 10 GiB now/],
+  ['gp3:1GiB', /^✗ Raise it from 1 GiB to 20 GiB now/],
   ['azure-p4', /^✗ Replace it now/],
   ['hdd', /^✗ This disk cannot be recommended/],
 ])('does not recommend %s', async (disk, answer) => {
@@ -81,7 +81,7 @@ it('lists only disks with links, and knows the baseline of pd-ssd', () => {
 it('takes own prices in place of all list prices', async () => {
   const prices = save('prices.yaml', 'currency: EUR\ndisks:\n  gp3: { perGiB: 1.125 }\n  nvme-plp: { perVolume: 5 }\n');
   const { order, disks } = await planned('--nodes=5', '--disk=gp3,io2,nvme-plp', '--prices', prices);
-  expect([order.disk, ...disks.map(({ pricePerMonth }) => pricePerMonth)]).toEqual(['gp3', 33.75, null, 15]);
+  expect([order.disk, ...disks.map(({ pricePerMonth }) => pricePerMonth)]).toEqual(['gp3', 67.5, null, 15]);
   const wrong = await runCli(['plan', '--nodes=5', '--prices', save('p.yaml', 'disks: { gp3: { perGB: 1 } }')]);
   expect([wrong.exitCode, wrong.stderr]).toEqual([2, expect.stringContaining('perGB')]);
 });

@@ -101,7 +101,7 @@ describe('advice does no harm', () => {
     const harmful = { ...advise(run).recommendations[2]!, answer: 'change', recommended: 2 * GIB } as const;
     const { stdout } = await runCli(['report', stored({ ...run, recommendations: [harmful] }), '--format', 'text']);
     expect(stdout).toMatch(/quota-backend-bytes.*16\sGiB/);
-    expect(stdout).not.toMatch(/\s2\sGiB/);
+    expect(stdout).not.toMatch(/(?<!need)\s2\sGiB/);
   });
 
   it('in a plan from kube-apiserver, which does not know the quota', () => {

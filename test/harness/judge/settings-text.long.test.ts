@@ -48,6 +48,8 @@ async function expectStart(text: string, format: MergedFormat): Promise<void> {
   const { stderr } = await etcd;
   expect(stderr).toContain('now serving peer/client');
   expect(stderr).toContain(`"election-timeout":"${Number(values['election-timeout']) / 1000}s"`);
+  expect(stderr).toContain(`"heartbeat-interval":"${values['heartbeat-interval']}ms"`);
+  expect(stderr).toMatch(new RegExp(`"quota-(backend|size)-bytes":${values['quota-backend-bytes']}\\b`));
 }
 
 describeWithPeers(['etcd'], 'etcd starts, and nothing is lowered,', () => {
@@ -55,7 +57,7 @@ describeWithPeers(['etcd'], 'etcd starts, and nothing is lowered,', () => {
     // At 170 ms only the election timeout must change, to less than five heartbeats of k3s.
     for (const command of [
       ['advise', stored(170)],
-      ['plan', '--nodes', '100', '--disk', 'gp3'],
+      ['plan', '--nodes', '100', '--disk', 'gp3', '--peer-rtt-ms', '600'],
     ]) {
       const { stdout } = await runCli([...command, '--format', format]);
       expect(stdout).toMatch(/^[^#\n]*election.timeout/im);
@@ -65,7 +67,10 @@ describeWithPeers(['etcd'], 'etcd starts, and nothing is lowered,', () => {
 
   it('with each block of the pages by itself', async () => {
     const plan = join(folder, 'plan.json');
-    writeFileSync(plan, (await runCli(['plan', '--nodes', '100', '--disk', 'gp3', '--json'])).stdout);
+    writeFileSync(
+      plan,
+      (await runCli(['plan', '--nodes', '100', '--disk', 'gp3', '--peer-rtt-ms', '600', '--json'])).stdout,
+    );
     for (const result of [stored(600), plan]) {
       const { stdout } = await runCli(['report', result, '--format', 'html']);
       const blocks = stdout.match(/(?<=>)(--[a-z-]+=\d+\n?)+(?=<)/g) ?? [];

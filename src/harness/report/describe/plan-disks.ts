@@ -45,9 +45,12 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
   const figures = [
     { label: 'Each volume', ...volumeFigure(plan) },
     {
-      label: 'Monthly cost of the volumes',
+      label: 'Monthly cost',
       value: money(price, plan),
-      note: price === null ? '' : joined([countOf(plan.members, 'volume'), plan.prices.region, plan.prices.asOf], ', '),
+      note:
+        price === null
+          ? ''
+          : joined([`${countOf(plan.members, 'volume')} only`, plan.prices.region, plan.prices.asOf], ', '),
     },
     {
       label: 'Each machine',

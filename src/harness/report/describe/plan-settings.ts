@@ -52,12 +52,10 @@ function lastsText({ presentQuotaLasts: lasts, horizon, growthPerMonth }: Plan):
 /** What no setting mends. Undefined if there is nothing of the kind. */
 export function settingsWarning(plan: Plan): string | undefined {
   const { disks, order } = plannedSize(plan);
-  if (verdictOf(plan) === 'fail') {
+  const [disk] = disks;
+  if (disk !== undefined && verdictOf(plan) === 'fail') {
     // The name of a probed disk is a path, which must not end a comment.
-    return `${disks[0]!.name} fails this plan, and no setting makes up for that: ${disks[0]!.text}.`.replace(
-      /\s+/g,
-      ' ',
-    );
+    return `${disk.name} fails this plan, and no setting makes up for that: ${disk.text}.`.replace(/\s+/g, ' ');
   }
   const { quota } = order;
   return quota && quota.neededBytes > quota.recommendedBytes

@@ -88,7 +88,12 @@ function minimumsOf(recommendations: readonly Advised[], defaults: typeof RAISED
     { heartbeatMs: values[HEARTBEAT]!, electionMs: values[ELECTION]! },
     { heartbeatMs: defaults[HEARTBEAT]!, electionMs: defaults[ELECTION]! },
   );
-  return { [HEARTBEAT]: heartbeatMs, [ELECTION]: electionMs, [QUOTA]: Math.max(values[QUOTA]!, defaults[QUOTA]!) };
+  // etcd rounds a present timeout near its maximum down by itself.
+  return {
+    [HEARTBEAT]: heartbeatMs,
+    [ELECTION]: Math.max(electionMs, values[ELECTION]!),
+    [QUOTA]: Math.max(values[QUOTA]!, defaults[QUOTA]!),
+  };
 }
 
 /** What the distribution has once the advice is pasted. Undefined for OpenShift, whose operator decides. */
