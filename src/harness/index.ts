@@ -7,6 +7,7 @@ import { SETTING_FORMATS, type SettingFormat } from './report/wording/settings-t
 import {
   answered,
   render as renderOne,
+  renderJUnit,
   type Format,
   type RenderOptions,
   type Result,
@@ -101,10 +102,11 @@ export function diagnose(options: DiagnoseOptions = {}): Promise<DiagnoseResult>
 /** The report about a result, or about several probes or runs side by side. A plan also gives its settings in the form of a distribution. */
 export async function render(
   result: Result | readonly Result[],
-  format: Format | SettingFormat,
+  format: Format | SettingFormat | 'junit',
   options?: RenderOptions,
 ): Promise<string> {
   const one = Array.isArray(result) ? combined(result.map(upgraded)) : upgraded(result as Result);
+  if (format === 'junit') return renderJUnit(one);
   const settings = SETTING_FORMATS.find((name) => name === format);
   if (settings === undefined) return renderOne(one, format as Format, options);
   if (one.kind !== 'plan') throw new UsageError(`the format ${format} is for a plan: use text, markdown or html`);

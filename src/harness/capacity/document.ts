@@ -102,6 +102,12 @@ const OrderedSchema = SizedSchema.extend({
     machine: object({ provider: z.enum(PROVIDER_NAMES), types: texts, enduranceBytes: number.optional() }).optional(),
     /** The name of the disk to take; null if none of those judged will do. */
     disk: text.nullable(),
+    /** How many times today's load the search of a run carried. `isShort`: that is less than the plan needs. */
+    headroom: object({
+      factor: number,
+      missedFactor: number.optional(),
+      ...fields(flag, 'isLowerBound', 'isShort'),
+    }).optional(),
     /** That disk with its ordered size and speed, as `--disk` takes it. */
     volume: text.optional(),
     /** What the counted objects need, and what to set. Releases up to 1.1.0 set `quotaBytes`. */

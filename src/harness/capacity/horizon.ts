@@ -12,12 +12,11 @@ const VOLUME_SPREAD = 1.5;
 
 type Limit = { readonly growth: Estimate; readonly limit: Plan['carries']['limit'] };
 
-/** What ends the growth first, with etcd's largest quota. `provenLoad` is in relation to this cluster. */
+/** What ends the growth first, with etcd's largest quota. */
 export function carriedSize(
   cluster: Cluster,
   overhead: Overhead,
   { disks, order, quotaBytes }: ClusterNeeds,
-  provenLoad: readonly [number, number] | undefined,
 ): Plan['carries'] {
   const { nodes, pods } = cluster;
   const database = growthUntil(cluster, overhead, MOST_DATABASE_BYTES);
@@ -27,9 +26,9 @@ export function carriedSize(
     const growth = { value, low: Math.min(value, database.low), high: value, because: [KUBERNETES_MOST.source] };
     limits.push({ growth, limit: 'kubernetes' });
   }
-  if (provenLoad !== undefined) {
-    const [low, high] = provenLoad;
-    const because = ['The highest rate that met the latency objective of the run'];
+  if (order.headroom?.isLowerBound === false) {
+    const { factor: low, missedFactor: high = low } = order.headroom;
+    const because = ['The highest rate that met the limits of the run'];
     limits.push({ growth: { value: Math.sqrt(low * high), low, high, because }, limit: 'load' });
   }
   if (order.volumeLimit !== undefined) {

@@ -19,7 +19,7 @@ import {
 import { adviseQuota, bytesUnderQuota } from '../judge/quota.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
 import { BEYOND_LIMITS } from '../report/wording/disk-models.ts';
-import { formatShare } from '../results/run/index.ts';
+import { formatShare, type Headroom } from '../results/run/index.ts';
 import { grown, LOG_ENTRIES, logEntriesOf, scaled, type Cluster } from './cluster.ts';
 import { type Candidate, isVolume, offerOf, orderable, raised, type Sized, sizedFor } from './disks.ts';
 import { readValue } from './estimate.ts';
@@ -58,6 +58,8 @@ interface OrderOptions {
   /** By default that of the disk to take. */
   readonly provider?: ProviderName | undefined;
   readonly isStrict?: boolean | undefined;
+  /** The cluster of a run, and what its search has shown. */
+  readonly tested?: { readonly cluster: Cluster; readonly headroom: Headroom } | undefined;
 }
 
 export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOptions): ClusterNeeds {
@@ -102,6 +104,8 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
   // The settings may be pasted before the user's own volume is enlarged.
   const holder = hasPresent ? volumes[0] : volume;
   const restsOnSizes = hasAssumedSizes(cluster) && databaseBytes.high > MOST_DATABASE_BYTES;
+  const headroom = options.tested && headroomOf(cluster, options.tested, growth);
+  const isInDoubt = isBeyond(limitOf(last, databaseBytes), 1) || restsOnSizes || headroom?.isShort;
   const now = diskNeed({ ...grownLoad(1), wantedQuotaBytes: load.wantedQuotaBytes }, volume?.savedS);
   return {
     nodes: cluster.nodes,
@@ -110,10 +114,7 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
     quotaBytes: quotaRange(databaseBytes, cluster),
     diskSizeBytes: sizeBytes,
     machineMemoryBytes,
-    disks:
-      isBeyond(limitOf(last, databaseBytes), 1) || restsOnSizes
-        ? offers.map((offer) => withoutPass(offer, BEYOND_LIMITS))
-        : offers,
+    disks: isInDoubt ? offers.map((offer) => withoutPass(offer, BEYOND_LIMITS)) : offers,
     order: {
       ...need,
       cpus: cpus.recommended,
@@ -125,6 +126,7 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
       sustained: { iops, mibPerS },
       ...(present && { present }),
       ...(restsOnSizes && { restsOnSizes }),
+      ...(headroom && { headroom }),
       ...(volumeLimit && { volumeLimit }),
       ...(newerMemoryBytes < machineMemoryBytes && { newerMemoryBytes }),
       ...stepsOf(volume, demand),
@@ -137,6 +139,23 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
       catchUpS: uses.catchUpS,
       guide: guideFor(load.writesPerS, last.nodes),
     },
+  };
+}
+
+/** In relation to the planned cluster. A lower bound says nothing against its growth. */
+function headroomOf(
+  planned: Cluster,
+  { cluster, headroom }: NonNullable<OrderOptions['tested']>,
+  growth: number,
+): ClusterNeeds['order']['headroom'] {
+  const { isLowerBound, missedFactor } = headroom;
+  const share = logOf(cluster).writes(readValue) / logOf(planned).writes(readValue) || 1;
+  const factor = share * headroom.factor;
+  return {
+    factor,
+    missedFactor: missedFactor && share * missedFactor,
+    isLowerBound,
+    isShort: factor < (isLowerBound ? 1 : growth),
   };
 }
 

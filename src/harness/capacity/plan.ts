@@ -3,7 +3,7 @@ import { UsageError } from '../../common/base/errors.ts';
 import { providerOf, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS, plannedTimeouts } from '../judge/index.ts';
 import { type DiskLoad, isBeyond, MOST_DATABASE_BYTES } from '../judge/plan/index.ts';
-import { formatBytes, formatMs, formatNumber, formatSeconds } from '../results/run/index.ts';
+import { formatBytes, formatMs, formatNumber, formatSeconds, type Headroom } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertPlannable } from './bounds.ts';
 import { chosenIn, presentIn, verdictOf } from './chosen.ts';
@@ -37,8 +37,8 @@ export interface PlanOptions {
   readonly nowMs: number;
   readonly target?: Size | undefined;
   readonly isJobDurationGiven?: boolean;
-  /** How many times the load of this cluster a run has shown that etcd can stand: the highest rate that held, and the next one. */
-  readonly provenLoad?: readonly [number, number] | undefined;
+  /** What the search of a run has shown for this cluster. */
+  readonly headroom?: Headroom | undefined;
 }
 
 type Dates = Plan['quotaReached'];
@@ -47,7 +47,7 @@ const { quotaFullShare, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
 export function makePlan(options: PlanOptions): Plan {
   assertPlannable(options);
-  const { source, disks, growthPerMonth, nowMs, target, provenLoad, objects = [] } = options;
+  const { source, disks, growthPerMonth, nowMs, target, headroom, objects = [] } = options;
   const named = disks.flatMap(({ name, confidence }) => (confidence === 'measured' ? [] : name));
   const { months = USUAL_HORIZON.months, provider = providerOf(named) } = options;
   const listed = PROVIDERS[provider ?? 'aws'].prices;
@@ -58,7 +58,14 @@ export function makePlan(options: PlanOptions): Plan {
   const nothing = `${source}: there are no objects and no writes to plan for`;
   if (cluster.kinds.length === 0) throw new UsageError(nothing);
   const growthAfter = (month: number): number => (1 + growthPerMonth) ** month;
-  const ordering = { growth: growthAfter(months), disks, prices, provider, isStrict: options.isStrict };
+  const ordering = {
+    growth: growthAfter(months),
+    disks,
+    prices,
+    provider,
+    isStrict: options.isStrict,
+    tested: headroom && { cluster, headroom },
+  };
   const now = orderFor(cluster, overheadNow, ordering);
   if (!(now.databaseBytes.value > 0)) throw new UsageError(nothing);
   // Everything that is said about growth is said about the planned cluster, which may have more pods for each node.
@@ -114,7 +121,7 @@ export function makePlan(options: PlanOptions): Plan {
     inputs: inputsOf(options),
     warnings: cluster.warnings ?? [],
     growthPerMonth,
-    carries: carriedSize(planned, overhead, then, proven(provenLoad, now, then)),
+    carries: carriedSize(planned, overhead, then),
     largest: largestOf(then),
     remedies: remediesFor(planned, overhead, largestOf(then).name),
     curve: curveOf(planned, overhead, cluster.nodes / Math.max(1, planned.nodes)),
@@ -147,12 +154,6 @@ function mainAssumption(cluster: Cluster, overhead: Overhead, isDurationGiven = 
   if (durationS && isMostlyJobs && !isDurationGiven && !hasAssumedSizes(cluster))
     return `job duration of ${formatSeconds(durationS)}`;
   return inputs.find(({ origin }) => origin === 'assumed')?.name;
-}
-
-/** The load that a run has shown, in relation to that of the planned cluster. */
-function proven(load: PlanOptions['provenLoad'], now: Needs, then: Needs): PlanOptions['provenLoad'] {
-  const factor = now.writesPerS.value / Math.max(1e-9, then.writesPerS.value);
-  return load && [factor * load[0], factor * load[1]];
 }
 
 /** Given objects explain a measured file as far as they can. What is beyond the file is still to come, so it is not scaled down. */

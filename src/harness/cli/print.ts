@@ -1,6 +1,6 @@
 /** How commands hand a result to the user. */
 import { dirname, join, relative } from 'node:path';
-import { answered, render, type Format, type RenderOptions, type Result } from '../report/index.ts';
+import { answered, render, renderJUnit, type Format, type RenderOptions, type Result } from '../report/index.ts';
 import { runDirectoriesIn } from '../store/read-result.ts';
 import { toggle } from '../tasks/options.ts';
 import { jsonText, type CommandContext } from './command.ts';
@@ -12,6 +12,21 @@ export const REPORT_OPTION = outputFile('--report', 'Write the result to this ne
 
 /** For commands that had no --report in a release. They must not take the file that a shared setting names for the others. */
 export const OWN_REPORT_OPTION = { ...REPORT_OPTION, isUnshared: true };
+
+/** For every command that has a verdict. */
+export const CI_OPTIONS = {
+  junit: outputFile('--junit', 'Write the result to this new file as JUnit XML'),
+  markdown: outputFile(
+    '--markdown',
+    'Write the result to this new file as Markdown, for a pull request or a job summary',
+  ),
+};
+
+/** Releases had them only for `gate`, so a shared setting names the files of the gate. */
+export const OWN_CI_OPTIONS = {
+  junit: { ...CI_OPTIONS.junit, isUnshared: true },
+  markdown: { ...CI_OPTIONS.markdown, isUnshared: true },
+};
 
 /** Without --details, a terminal gets the summary. */
 export function extentOf({ details }: { readonly details: boolean }): RenderOptions {
@@ -28,13 +43,15 @@ export async function print(
   stdout.write(json ? jsonText(answered(result)) : await render(result, 'text', { ...textOptions, ...options }));
 }
 
-/** Writes the page of --report, if that is given. `directory` holds the runs of an assessment, to which the page links. */
-export async function savePage(
+/** Writes the files of --junit, --markdown and --report. `directory` holds the runs of an assessment, to which the page links. */
+export async function saveReports(
   result: Result,
-  { report }: { readonly report: string | undefined },
+  { junit, markdown, report }: Readonly<Partial<Record<'junit' | 'markdown' | 'report', string | undefined>>>,
   { save, progress }: CommandContext,
   directory?: string,
 ): Promise<void> {
+  if (junit !== undefined) await save('--junit', junit, renderJUnit(result));
+  if (markdown !== undefined) await save('--markdown', markdown, await render(result, 'markdown'));
   if (report === undefined) return;
   const links = await linksToRuns(result, directory, report);
   await save('--report', report, await render(result, 'html', { links }));

@@ -30,7 +30,10 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   'fleet probe': [
     { without: ['--kubernetes'], unused: ['--node-selector', '--distribution'] },
     { with: '--print-yaml', unused: ['--context', '--kubeconfig', '--all-at-once', '--peer-port'] },
-    { with: '--print-yaml', unused: ['--warn-above-ms', '--accept', '--report', '--details', '--json'] },
+    {
+      with: '--print-yaml',
+      unused: ['--warn-above-ms', '--accept', '--report', '--junit', '--markdown', '--details', '--json'],
+    },
   ],
   'fleet watch': [{ unused: ['--json'] }],
   'fleet clean': [{ unused: ['--json'] }],
@@ -42,10 +45,10 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
     { without: ['--apiserver'], unused: ['--context'] },
     { with: '--format', unused: ['--details'] },
   ],
-  gate: [{ with: '--self-test', unused: ['--details', '--junit', '--markdown', '--explain', '--output'] }],
+  gate: [{ with: '--self-test', unused: ['--details', '--explain', '--output'] }],
   diagnose: [
     { with: '--offline', unused: [...OF_CONNECTION, '--for'] },
-    { with: '--watch', unused: ['--details'] },
+    { with: '--watch', unused: ['--details', '--junit', '--markdown'] },
   ],
   alerts: [
     { with: '--json', unused: ['--rule-label'] },
@@ -53,7 +56,7 @@ const RULES: Readonly<Record<string, readonly Rule[]>> = {
   ],
   profiles: [{ without: ['action show', 'action check'], unused: ['profile'] }],
   report: [
-    { with: '--schema', unused: ['--format', '--details', '--report'] },
+    { with: '--schema', unused: ['--format', '--details', '--report', '--junit', '--markdown'] },
     { with: '--json', without: ['--schema'], unused: ['--output'] },
   ],
   advise: [{ with: '--verify', unused: ['--format'] }],

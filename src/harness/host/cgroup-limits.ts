@@ -45,11 +45,15 @@ function smallest(limits: readonly number[], below: number): number | null {
   return real.length === 0 ? null : Math.min(...real);
 }
 
-/** Time that the limit of its own cgroup kept the process from running. */
+/** Time that the limit of its cgroup, or of a parent such as its pod, kept the process from running. */
 export function throttledSeconds(tree: Tree, pid: number): number | undefined {
-  const stat = cgroupsOf(tree, pid, 'cpu')[0]?.read('cpu.stat');
-  const [us, ns] = [numberAfter('throttled_usec', stat), numberAfter('throttled_time', stat)];
-  return us === undefined ? ns && ns / 1e9 : us / 1e6;
+  const each = cgroupsOf(tree, pid, 'cpu').flatMap(({ read }) => {
+    const stat = read('cpu.stat');
+    const [us, ns] = [numberAfter('throttled_usec', stat), numberAfter('throttled_time', stat)];
+    return (us === undefined ? ns && ns / 1e9 : us / 1e6) ?? [];
+  });
+  // Two limits can stop it at the same time, so their times are not added.
+  return each.length === 0 ? undefined : Math.max(...each);
 }
 
 interface Cgroup {

@@ -4,7 +4,7 @@ import type { Decision, Probe, Reason, Recommendation, Run, Verdict } from '../r
 import { lacksSamples, leaning } from './disk/checks.ts';
 import { sureVerdict } from './disk/percentile.ts';
 import { checksOf } from './disk/stored.ts';
-import { DISK_METRICS } from './run/disks.ts';
+import { DISK_METRICS, isAsProbed } from './run/disks.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 /**
@@ -48,9 +48,10 @@ function isSettledByMembers(probe: Probe, runs: readonly Run[]): boolean {
   return isWithin && areHealthy && runs.some(({ server }) => sureVerdict(server.walFsyncMs, limitMs) === 'pass');
 }
 
-function isAsProbed({ disk, target: { kind, neighbour, diskModel, volume } }: Run): boolean {
-  if (disk === undefined || kind === 'endpoints' || (neighbour ?? diskModel) !== undefined) return false;
-  return volume === undefined || volume.device === disk.volume.device;
+/** The load is inconclusive, and only for want of samples. */
+export function needsMoreTime(run: Run): boolean {
+  const open = loadReasons(run).filter(({ verdict }) => verdict !== 'pass');
+  return run.disk?.verdict !== 'fail' && open.length > 0 && open.every(({ remedy }) => remedy === 'longer-load');
 }
 
 export function isOfProbe({ metric }: Pick<Reason, 'metric'>): boolean {

@@ -1,35 +1,25 @@
-/** Whether a target held one rate in the search for its highest. */
-import type { OperationStats } from '../results/run/index.ts';
-import type { Ruling } from './ruling.ts';
-import { DEFAULT_THRESHOLDS } from './thresholds.ts';
+/** Whether a target held one rate in the search for its highest. A trial is judged as any run is. */
+import type { Headroom, Reason, Run } from '../results/run/index.ts';
+import { sharingMembers } from './run/disks.ts';
+import { isMiss } from './run/reasons.ts';
 
-export interface Slo {
-  readonly text: string;
-  readonly quantile: 'p50' | 'p90' | 'p99' | 'p999';
-  readonly limitMs: number;
+export interface Miss extends Pick<Headroom, 'limit' | 'isLowerBound'> {
+  readonly reason: Reason;
 }
 
-export interface Trial {
-  /** The scheduled rate. */
-  readonly ratePerS: number;
-  readonly total: OperationStats;
-  /** The load generator was the bottleneck, so a missed objective says nothing about the server. */
-  readonly saturated: boolean;
-}
-
-export type Miss =
-  | Ruling<'unanswered' | 'generator'>
-  | Ruling<'errors' | 'unsent', { measured: number }>
-  | Ruling<'slow', { quantile: Slo['quantile']; needed: number }>;
-
-/** Why a trial does not count as held; undefined if it does. */
-export function whyMissed({ total, saturated }: Trial, { quantile, limitMs }: Slo): Miss | undefined {
-  const latencyMs = total.responseMs[quantile];
-  const sentShare = (total.scheduled - total.skipped) / total.scheduled;
-  if (total.errors > 0) return { id: 'errors', measured: total.errors };
-  if (latencyMs === null) return { id: 'unanswered' };
-  // Response times include the delays of the load generator, so an objective that is met stays met.
-  if (latencyMs < limitMs && sentShare >= DEFAULT_THRESHOLDS.leastCompletedShare.value) return undefined;
-  if (saturated) return { id: 'generator' };
-  return latencyMs < limitMs ? { id: 'unsent', measured: sentShare } : { id: 'slow', quantile, needed: limitMs };
+/** Undefined if the rate was held. A p99 of the disk that has too few samples to be sure is no miss. */
+export function whyMissed(run: Run): Miss | undefined {
+  const { reasons = [], profile, cause } = run;
+  const isUnmeasured = ({ metric, verdict }: Reason): boolean =>
+    verdict !== 'pass' && (profile.thresholds ?? []).some((one) => one.metric === metric);
+  const reason = reasons.find((one) => isMiss(one) || isUnmeasured(one));
+  if (reason === undefined) return undefined;
+  const limit = cause?.cause === 'disk-neighbour' ? 'disk' : (cause?.cause ?? 'unknown');
+  if (reason.doubt === 'generator' || limit === 'generator') return { reason, limit: 'generator', isLowerBound: true };
+  // In production, a member has neither the load generator on its CPUs nor other members on its disk.
+  const isShortOfCpu = limit === 'cpu' && run.target.kind !== 'endpoints';
+  const isOnSharedDisk = limit === 'disk' && sharingMembers(run) !== undefined;
+  if (reason.doubt !== undefined || isShortOfCpu || isOnSharedDisk)
+    return { reason, limit: 'machine', isLowerBound: true };
+  return { reason, limit, isLowerBound: false };
 }

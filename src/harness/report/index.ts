@@ -10,7 +10,7 @@ export type { Format } from './blocks.ts';
 export { loadLine } from './describe/run-answer.ts';
 export { probeLine } from './describe/probe-summary.ts';
 export type { TextOptions } from './formats/text.ts';
-export { renderAssessmentJUnit, renderGateJUnit } from './junit.ts';
+export { renderJUnit } from './junit.ts';
 export { showProgress, type Progress } from './progress.ts';
 export { render, renderText, type RenderOptions } from './render.ts';
 export type { Result, ResultOf } from './result.ts';

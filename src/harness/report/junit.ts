@@ -1,6 +1,10 @@
+/** A result as JUnit XML. A fail has at least one failure, and a pass has none. */
+import { UsageError } from '../../common/base/errors.ts';
 import { isOfProbe, loadReasons, missingLoads } from '../judge/index.ts';
-import { withNext } from './wording/run/reasons.ts';
 import type { Run, Verdict } from '../results/run/index.ts';
+import { answered } from './answer.ts';
+import type { Result } from './result.ts';
+import { withNext } from './wording/run/reasons.ts';
 
 interface Case {
   readonly metric: string;
@@ -9,33 +13,57 @@ interface Case {
   readonly next?: string | undefined;
 }
 
-/** The Run as JUnit XML, with a test case for each reason of the verdict. */
-export function renderJUnit(run: Run): string {
-  return document([runSuite(run, run.reasons ?? [])]);
+export function renderJUnit(result: Result): string {
+  return ['<?xml version="1.0" encoding="UTF-8"?>', '<testsuites>', ...suitesOf(result), '</testsuites>', ''].join(
+    '\n',
+  );
 }
 
-/** The runs of one assessment as JUnit XML: the disk is a suite of its own, and so is each load. */
-export function renderAssessmentJUnit(runs: readonly Run[]): string {
+function suitesOf(result: Result): string[] {
+  switch (result.kind) {
+    case 'run':
+      return [runSuite(result, result.reasons ?? [])];
+    case 'runs':
+      return result.runs.flatMap(suitesOf);
+    case 'assessment':
+      return assessmentSuites(result.runs);
+    case 'gate': {
+      // A metric that only warns is never a failure.
+      const cases = result.results.map((one): Case =>
+        one.action === 'warn' && one.verdict === 'fail' ? { ...one, verdict: 'inconclusive' } : one,
+      );
+      return [suite('etcdmark gate', 'etcdmark.gate', cases)];
+    }
+    case 'probe': {
+      const cases = (result.checks ?? []).map((check) => ({ ...check, metric: check.id }));
+      return [suite(`etcdmark ${result.path}`, 'etcdmark.probe', [answerOf(result), ...cases])];
+    }
+    case 'probes':
+      return result.probes.flatMap(suitesOf);
+    default:
+      return [suite(`etcdmark ${result.kind}`, `etcdmark.${result.kind}`, [answerOf(result)])];
+  }
+}
+
+function answerOf(result: Result): Case {
+  const { verdict, text = '', accepted } = answered(result) as Partial<Case> & { accepted?: boolean };
+  if (verdict === undefined) {
+    throw new UsageError(`a result of the kind '${result.kind}' has no verdict for JUnit: use Markdown or a page`);
+  }
+  // `fleet probe --accept` exits with 0.
+  return { metric: 'verdict', verdict: accepted === true ? 'pass' : verdict, text };
+}
+
+/** The disk is a suite of its own, and so is each load. */
+function assessmentSuites(runs: readonly Run[]): string[] {
   const disk = runs[0]?.reasons?.filter(isOfProbe) ?? [];
   const loads = runs.map((run) => runSuite(run, [...loadReasons(run), ...missingLoads([run])]));
-  return document([...(disk.length === 0 ? [] : [suite('etcdmark disk', 'etcdmark.disk', disk)]), ...loads]);
+  return [...(disk.length === 0 ? [] : [suite('etcdmark disk', 'etcdmark.disk', disk)]), ...loads];
 }
 
 function runSuite(run: Run, cases: readonly Case[]): string {
   const times = { time: run.durationS.toFixed(3), timestamp: run.startedAt.slice(0, 19) };
   return suite(`etcdmark ${run.profile.name}`, `etcdmark.${run.profile.name}`, cases, times, run.environment.labels);
-}
-
-/** The result of a gate as JUnit XML, with a test case for each metric. A metric that only warns is never a failure. */
-export function renderGateJUnit(gate: { readonly results: readonly (Case & { readonly action?: string })[] }): string {
-  const cases = gate.results.map((one): Case =>
-    one.action === 'warn' && one.verdict === 'fail' ? { ...one, verdict: 'inconclusive' } : one,
-  );
-  return document([suite('etcdmark gate', 'etcdmark.gate', cases)]);
-}
-
-function document(suites: readonly string[]): string {
-  return ['<?xml version="1.0" encoding="UTF-8"?>', '<testsuites>', ...suites, '</testsuites>', ''].join('\n');
 }
 
 /** An inconclusive case is marked as skipped. */

@@ -1,4 +1,5 @@
 /** The results of `gate` and `compare`, and their history, as they are stored. */
+import { LatencySchema } from './run/latency.ts';
 import { z } from 'zod';
 import { StatedClusterSchema } from './run/cluster.ts';
 import { documentOf, fields, flag, listOf, MEASUREMENT, number, object, text, texts, verdict } from './run/fields.ts';
@@ -140,6 +141,8 @@ export const ComparisonSchema = documentOf('comparison', {
   figures: listOf(
     object({ name: text, path: text, ...fields(number, ...SIDES), ...fields(number.optional(), 'ratio', 'limit') }),
   ),
+  /** The response times of all runs of each side. */
+  responseMs: object({ baseline: LatencySchema, candidate: LatencySchema }).optional(),
   /** `change`: the figure that was judged. */
   reasons: listOf(object({ verdict, text, change: object({ name: text, ratio: number }).optional() })),
   notes: texts.optional(),

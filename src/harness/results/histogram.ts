@@ -5,8 +5,7 @@
 import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
 import type { Histogram, JsHistogram } from 'hdr-histogram-js';
 import { OperationError, assert, errorMessage } from '../../common/base/errors.ts';
-import { emptyLatency, isMeasured } from './run/index.ts';
-import type { Latency } from './run/index.ts';
+import { emptyLatency, isMeasured, type Latency } from './run/latency.ts';
 import { largest, smallest, sum } from './stats/index.ts';
 
 export type { Histogram } from 'hdr-histogram-js';

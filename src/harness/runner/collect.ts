@@ -14,9 +14,15 @@ export interface Collected {
 
 /**
  * `measuredS`: how long the measured phases took. That is less than planned if the run was stopped early, and more if
- * operations were still in flight at the end; the extra time and its requests belong to the last phase.
+ * operations were still in flight at the end; the extra time and its requests belong to the last phase. `scheduledS`: how long
+ * they would have taken if every answer had come at once.
  */
-export function collectClasses(records: readonly ClassRecord[], profile: Profile, measuredS: number): Collected {
+export function collectClasses(
+  records: readonly ClassRecord[],
+  profile: Profile,
+  measuredS: number,
+  scheduledS = measuredS,
+): Collected {
   const warmupPhases = profile.warmup > 0 ? 1 : 0;
   const measured = records.filter((record) => record.phase >= warmupPhases);
   const phases = timedPhases(profile).map(({ startMs, ...phase }, index): Phase => {
@@ -24,7 +30,8 @@ export function collectClasses(records: readonly ClassRecord[], profile: Profile
     const startS = startMs / 1_000;
     const leftS = measuredS - (startMs - profile.warmup) / 1_000;
     const plannedS = phase.duration / 1_000;
-    const lastedS = index === profile.phases.length - 1 ? leftS : Math.min(plannedS, leftS);
+    const isLast = index === profile.phases.length - 1;
+    const lastedS = isLast ? leftS : Math.min(plannedS, leftS);
     // A phase that never started keeps its planned duration.
     const durationS = lastedS > 0 ? lastedS : plannedS;
     const total = statsOf(inPhase, durationS);
@@ -33,7 +40,7 @@ export function collectClasses(records: readonly ClassRecord[], profile: Profile
       profile: profile.name,
       startS,
       durationS,
-      ratePerS: total.scheduled / durationS,
+      ratePerS: total.scheduled / (isLast ? durationS - (measuredS - scheduledS) : durationS),
       operations: byClass(inPhase, durationS),
       total,
     };

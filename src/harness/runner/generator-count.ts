@@ -5,6 +5,8 @@ import { dryRun, levelsOf, peakLevel, type Profile } from '../workload/index.ts'
 
 /** Source: `npm run bench -- peers`; a generator then uses a third of a CPU. */
 const GENERATOR_REQUESTS_PER_S = 10_000;
+/** Assumed: a watch event costs a generator as much as a request, and so do this many bytes of events. */
+const BYTES_PER_REQUEST = 10_000;
 /** Assumed: a client that never pauses gets an answer every 5 ms. */
 const CLIENT_REQUESTS_PER_S = 200;
 /** Assumed: two generators are enough for such clients, because answers in large batches cost a tenth as much. */
@@ -29,6 +31,21 @@ function peakRequestsPerS(profile: Profile): number {
   const [peak, mean] = [peakLevel(profile.phases), load / durationMs];
   const { sources } = dryRun({ profile, seed: 1 });
   const unpaced = sum(sources, ({ clients = 0, requestsPerS }) => (requestsPerS === undefined ? clients : 0));
-  const paced = sum(sources, ({ clients, requestsPerS = 0 }) => (requestsPerS * peak) / (clients ? 1 : mean) || 0);
-  return paced + Math.min(MOST_UNPACED_PER_S, unpaced * CLIENT_REQUESTS_PER_S);
+  const pacedPerS = sources.map(({ clients, requestsPerS = 0 }) => (requestsPerS * peak) / (clients ? 1 : mean) || 0);
+  const events = profile.sources.map((source, i) => {
+    const { writtenBytes = 0, requests = 1, clients = 0 } = sources[i]!;
+    // A closed loop is not rehearsed, so all its requests count as writes.
+    const writesPerS =
+      writtenBytes + clients === 0 ? 0 : pacedPerS[i]! || Math.min(MOST_UNPACED_PER_S, clients * CLIENT_REQUESTS_PER_S);
+    return 'object' in source
+      ? writesPerS * watchesPerWrite(profile, source.object) * (1 + writtenBytes / (requests || 1) / BYTES_PER_REQUEST)
+      : 0;
+  });
+  return sum(pacedPerS) + sum(events) + Math.min(MOST_UNPACED_PER_S, unpaced * CLIENT_REQUESTS_PER_S);
+}
+
+/** Watches that read slowly on purpose leave their events in etcd. */
+function watchesPerWrite({ watches, objects }: Profile, object: string): number {
+  const reading = watches.filter((watch) => watch.object === object && watch.readEvery === undefined);
+  return sum(reading, ({ count, scope }) => (scope === 'all' ? count : count / Math.max(1, objects[object]!.count)));
 }

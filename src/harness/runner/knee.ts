@@ -1,44 +1,30 @@
 /**
- * Finds the knee: the highest rate at which a profile meets a latency objective (SLO). The search doubles the rate until a
+ * Finds the knee: the highest rate at which a run of a profile meets its limits. The search doubles the rate until a
  * trial fails, then halves the gap. The Universal Scalability Law is fitted to all trials.
  */
-import { OperationError, UsageError } from '../../common/base/errors.ts';
-import { DURATION_MS, parseQuantity } from '../../common/base/units.ts';
+import { OperationError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { AlarmType } from '../../common/api/index.ts';
 import { type ControlClient, withControl } from '../cluster/control/index.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
-import { type Slo, type Trial, whyMissed } from '../judge/trial.ts';
+import { type Miss, whyMissed } from '../judge/trial.ts';
 import { missText } from '../report/wording/load.ts';
-import { formatMs, formatRate, formatSeconds, wrongAnswers, type Knee } from '../results/run/index.ts';
+import { formatMs, formatRate, formatSeconds, wrongAnswers, type Knee, type Run } from '../results/run/index.ts';
 import { fitScalabilityLaw } from '../results/stats/index.ts';
 import { fitProfile, measuredMs, type Profile } from '../workload/index.ts';
-import { runProfile, type RunProfileOptions } from './run-profile.ts';
+import { type Slo, withObjective } from './objective.ts';
+import { measureRun, type MeasureRunOptions } from './run-profile.ts';
 import { compactHistory } from './safety.ts';
-import type { RunParts } from './summarize.ts';
 
 /** The search ends when the passing and the failing rate differ by less than this share. */
 const PRECISION = 0.1;
 export const MOST_TRIALS = 14;
 
-/** Parses an objective such as `p99<50ms`. Throws UsageError if `text` is not one. */
-export function parseSlo(text: string): Slo {
-  const [, percentile = '', limit = ''] = /^p(50|90|99|99[.,]?9)\s*<(.*)$/i.exec(text.trim()) ?? [];
-  const limitMs = parseQuantity(limit, DURATION_MS, '--slo');
-  if (limitMs === undefined) {
-    throw new UsageError(
-      `--slo: '${text}' is not an objective: write a percentile, < and a duration, such as p99<50ms`,
-    );
-  }
-  return { text: text.trim(), quantile: `p${percentile.replace(/\D/, '')}` as Slo['quantile'], limitMs };
-}
-
-/** The profile with this objective in place of its own limit for the same percentile. */
-export function withObjective(profile: Profile, { text, quantile, limitMs }: Slo): Profile {
-  const metric = `total.responseMs.${quantile}`;
-  const others = profile.thresholds.filter((threshold) => threshold.metric !== metric);
-  const objective = { metric, comparison: '<', value: limitMs, unit: 'ms', source: `--slo ${text}` } as const;
-  return { ...profile, thresholds: [objective, ...others] };
+export interface Trial {
+  /** The scheduled rate. */
+  readonly ratePerS: number;
+  readonly total: Run['total'];
+  readonly miss: Miss | undefined;
 }
 
 interface KneeProgress {
@@ -64,13 +50,12 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
   const points: (Knee['points'][number] & { readonly scale: number })[] = [];
   let low = 0;
   let high = Infinity;
+  let nearestMiss: Miss | undefined;
   let next: number | undefined = 1;
   while (next !== undefined) {
     const scale: number = next;
-    const tried = await trial(scale);
-    const { ratePerS, total } = tried;
+    const { ratePerS, total, miss } = await trial(scale);
     const { p50, p99 } = total.responseMs;
-    const miss = whyMissed(tried, slo);
     const held = miss === undefined;
     const last = {
       ratePerS,
@@ -83,6 +68,7 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
     points.push({ ...last, scale });
     if (held) low = scale;
     else high = scale;
+    nearestMiss = miss ?? nearestMiss;
     const mostLeft = Math.min(MOST_TRIALS - points.length, trialsLeft(low, high));
     next = mostLeft === 0 ? undefined : nextScale(low, high);
     onTrial?.({
@@ -96,8 +82,11 @@ export async function findKnee(options: KneeOptions): Promise<Knee> {
   const lowest = rateOf(low);
   const highest = rateOf(high);
   const tried = points.toSorted((a, b) => a.ratePerS - b.ratePerS);
+  const { limit = 'none', isLowerBound = true } = nearestMiss ?? {};
   return {
     slo: slo.text,
+    limitMs: slo.limitMs,
+    headroom: { factor: low, ...(nearestMiss && { missedFactor: high }), limit, isLowerBound },
     maxRatePerS: lowest ?? null,
     intervalPerS: lowest === undefined || highest === undefined ? null : [lowest, highest],
     points: tried.map(({ scale: _, ...point }) => point),
@@ -130,7 +119,7 @@ function scalability(points: Knee['points'], seed: number): Pick<Knee, 'usl'> {
   };
 }
 
-interface SearchKneeOptions extends Omit<RunProfileOptions, 'rateScale'> {
+interface SearchKneeOptions extends MeasureRunOptions {
   readonly slo: Slo;
   /** Measured time per trial. `durationS` is that of the run after the search. */
   readonly trialS: number;
@@ -140,7 +129,8 @@ interface SearchKneeOptions extends Omit<RunProfileOptions, 'rateScale'> {
 
 /** Searches the knee of a profile at a target. Rejects with OperationError if a trial cannot be judged. */
 export function searchKnee({ slo, trialS, onTrial, ...options }: SearchKneeOptions): Promise<Knee> {
-  const { clock, profile, durationS, seed } = options;
+  const { clock, durationS, seed, rateScale = 1 } = options;
+  const profile = withObjective(options.profile, slo);
   const startMs = clock.nowMs();
   const longerS = lengthS(profile, durationS) - lengthS(profile, trialS);
   return findKnee({
@@ -150,7 +140,7 @@ export function searchKnee({ slo, trialS, onTrial, ...options }: SearchKneeOptio
       const meanTrialS = (clock.nowMs() - startMs) / progress.count / 1_000;
       onTrial(trialText(progress, meanTrialS, longerS), progress.mostLeft && progress.mostLeft * meanTrialS);
     },
-    trial: (scale) => runTrial({ ...options, rateScale: scale, durationS: trialS }),
+    trial: (scale) => runTrial({ ...options, profile, rateScale: rateScale * scale, durationS: trialS }),
   });
 }
 
@@ -162,18 +152,18 @@ export function lengthS(profile: Profile, durationS: number | undefined): number
 
 /** Leaves the database as it was, so that the next trial has the same space. */
 export async function runTrial(
-  options: RunProfileOptions & { readonly rateScale: number; readonly durationS: number },
+  options: MeasureRunOptions & { readonly rateScale: number; readonly durationS: number },
 ): Promise<Trial> {
   const { target, rateScale, durationS, signal } = options;
-  const run = await runProfile(options);
-  const { total, generator, audit, partial, warnings } = run;
+  const run = await measureRun(options);
+  const { total, audit, partial, warnings = [] } = run;
   const isStartedHere = target.kind !== 'endpoints';
   const mayCompact = options.allowCompaction ?? isStartedHere;
   const [wrong] = audit === undefined ? [] : wrongAnswers(audit);
   if (wrong !== undefined) {
     throw new OperationError(`the cluster failed the audit at ${rateScale} times the profile's rate: ${wrong}`);
   }
-  const ratePerS = total.scheduled / durationS;
+  const ratePerS = run.schedule?.plannedPerS ?? total.scheduled / durationS;
   await withControl(target.connection, async (control) => {
     if (partial) {
       const cause = warnings.find(({ code }) => code === 'cut-short')?.text ?? 'it was interrupted';
@@ -192,11 +182,11 @@ export async function runTrial(
     }
     if (mayCompact) await compactHistory(control);
   });
-  return { ratePerS, total, saturated: generator.saturated };
+  return { ratePerS, total, miss: whyMissed(run) };
 }
 
 /** Status stands in for a cluster without metrics. */
-async function isNearlyFull({ server, target }: RunParts, control: ControlClient): Promise<boolean> {
+async function isNearlyFull({ server, target }: Run, control: ControlClient): Promise<boolean> {
   const status = server.dbSizeBytes === null ? await control.status({}).catch(() => undefined) : undefined;
   const quotaBytes = target.settings?.quotaBackendBytes || status?.dbSizeQuota || DEFAULT_THRESHOLDS.quotaDefault.value;
   return isNearQuota(server.dbSizeBytes ?? status?.dbSize ?? 0, quotaBytes, DEFAULT_THRESHOLDS);

@@ -32,7 +32,7 @@ import { type Sampler, startSampler } from './metrics/sampler.ts';
 import { keysOfOtherRuns } from './other-runs.ts';
 import { RunSeries } from './run-series.ts';
 import { ClusterMonitor, assertSafe, cleanUp, prefixOfRun } from './safety.ts';
-import { type RunParts, summarize, type Measured } from './summarize.ts';
+import { INTERRUPTED, type RunParts, summarize, type Measured } from './summarize.ts';
 import type { SecondRecord } from './worker/recorder.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
@@ -71,7 +71,7 @@ export interface RunProfileOptions extends Placement {
 }
 
 /** What a Run document holds beside the measurement. */
-interface MeasureRunOptions extends RunProfileOptions {
+export interface MeasureRunOptions extends RunProfileOptions {
   /** The command line, without passwords. */
   readonly command: string;
   readonly environment: Run['environment'];
@@ -262,7 +262,7 @@ class ProfileRun {
   /** Resolves when the load is done or was stopped early. */
   private async drive(generators: Generators, startMs: number, revision: number): Promise<void> {
     const { clock, signal } = this.options;
-    const onAbort = (): void => this.stopEarly('interrupted');
+    const onAbort = (): void => this.stopEarly(INTERRUPTED);
     signal?.addEventListener('abort', onAbort);
     const lastMs = startMs + this.profile.warmup + measuredMs(this.profile) + TAIL_MS;
     const actions = runActions({

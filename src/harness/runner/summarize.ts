@@ -24,6 +24,7 @@ import { withoutJobs } from './measured-pace.ts';
 import { serverStats } from './metrics/changes.ts';
 import { endOf } from '../results/merged-series.ts';
 import type { MemberLog } from './metrics/member-log.ts';
+import { plannedLoad } from './planned-load.ts';
 import type { RunSeries } from './run-series.ts';
 import type { LoadReport, RemoteGenerators, WatchReport } from './worker/generator.ts';
 
@@ -53,6 +54,8 @@ export interface Measured {
   readonly remote?: RemoteGenerators | undefined;
 }
 
+export const INTERRUPTED = 'interrupted';
+
 export function summarize(measured: Measured): RunParts {
   const { profile, target, loads, watches, audit, log, seconds, stopReason, isUnfinished = false } = measured;
   const partial = isUnfinished || stopReason !== undefined;
@@ -61,17 +64,22 @@ export function summarize(measured: Measured): RunParts {
   // An action on the cluster can take longer than the load.
   const drivenS = Math.max(0, Math.min(elapsedS, seconds.endS) - profile.warmup / 1_000);
   const measuredS = partial ? drivenS : Math.max(measuredMs(profile) / 1_000, drivenS);
+  const planned = plannedLoad(loads, profile);
+  const plannedS = partial ? undefined : planned?.durationS;
   const { operations, total, phases, warmup } = collectClasses(
     loads.flatMap((load) => load.classes),
     profile,
     measuredS,
+    plannedS,
   );
-  const series = seconds.points();
+  const series = seconds.points().map((point) => ({ ...point, ...definedOf({ planned: planned?.requestsIn(point) }) }));
   const generator = { ...generatorStats(measured, elapsedS, total), ...eachGenerator(measured) };
   const watched = watches?.watches ?? [];
   return {
     durationS: elapsedS,
     partial,
+    ...(stopReason === INTERRUPTED && { isInterrupted: true }),
+    ...(plannedS && { schedule: { plannedS, plannedPerS: total.scheduled / plannedS, tookS: measuredS } }),
     seed: measured.seed,
     target: targetInfo(target, log),
     profile: profileInfo(profile),

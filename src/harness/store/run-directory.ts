@@ -4,9 +4,8 @@ import { errorCode, OperationError } from '../../common/base/errors.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
 import { makeDirectories } from '../../common/platform/node-disk.ts';
 import { vacate } from '../host/own-folder.ts';
-import { answered, render, renderAssessmentJUnit, type ResultOf } from '../report/index.ts';
+import { answered, render, renderJUnit, type ResultOf } from '../report/index.ts';
 import { renderIntervalLog } from '../report/interval-log.ts';
-import { renderJUnit } from '../report/junit.ts';
 import { renderPrometheusText } from '../report/prometheus-text.ts';
 import { serializeRun, type Run } from '../results/run/index.ts';
 import { reason, tryWriting } from './new-file.ts';
@@ -59,7 +58,7 @@ export async function writeAssessmentDirectory(assessment: ResultOf<'assessment'
   const report = join(directory, 'report.html');
   await writeNew(report, await render(assessment, 'html', { links }));
   await writeNew(join(directory, 'summary.md'), await render(assessment, 'markdown'));
-  await writeNew(join(directory, 'junit.xml'), renderAssessmentJUnit(runs));
+  await writeNew(join(directory, 'junit.xml'), renderJUnit(assessment));
   return report;
 }
 

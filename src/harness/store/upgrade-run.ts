@@ -27,3 +27,17 @@ function withParts(reason: Reason, today: readonly Reason[]): Reason {
   const doubt = today.find((one) => one.metric === metric && one.verdict === verdict)?.doubt;
   return { ...definedOf({ doubt, row, note: rest.replace(/^That is/, `${name} is`) || undefined }), ...reason };
 }
+
+/** Up to 1.1.0, a search stored only its rates, and the words for each miss. */
+export function withHeadroom(run: Run): Run {
+  const { knee, total, durationS } = run;
+  const loadPerS = total.scheduled / Math.max(1, durationS);
+  if (knee === undefined || knee.headroom !== undefined || loadPerS === 0) return run;
+  const missed = knee.points.find(({ held, ratePerS }) => !held && ratePerS > (knee.maxRatePerS ?? 0));
+  const limit = missed === undefined ? 'none' : missed.miss?.includes('load generator') ? 'generator' : 'unknown';
+  const factors = {
+    factor: (knee.maxRatePerS ?? 0) / loadPerS,
+    ...(missed && { missedFactor: missed.ratePerS / loadPerS }),
+  };
+  return { ...run, knee: { ...knee, headroom: { ...factors, limit, isLowerBound: limit !== 'unknown' } } };
+}

@@ -6,7 +6,7 @@ import type { MeasuredHost } from '../fleet/document.ts';
 import type { Result } from '../report/index.ts';
 import type { Probe, Run } from '../results/run/index.ts';
 import { upgradedProbe } from './upgrade-probe.ts';
-import { upgradedRun } from './upgrade-run.ts';
+import { upgradedRun, withHeadroom } from './upgrade-run.ts';
 
 export function upgraded<Stored extends Result>(result: Stored): Stored;
 export function upgraded(result: Result): Result {
@@ -36,7 +36,7 @@ export function upgradedHost<Host extends MeasuredHost>(host: Host): Host {
 }
 
 function runWithProbe(run: Run): Run {
-  return upgradedRun(withDisk(run));
+  return withHeadroom(upgradedRun(withDisk(run)));
 }
 
 function withDisk<Holder extends { readonly disk?: Probe | undefined }>(holder: Holder): Holder {

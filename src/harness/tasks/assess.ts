@@ -5,7 +5,9 @@ import { seededRandom } from '../../common/base/random.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import type { Plan } from '../capacity/index.ts';
 import { hostFacts } from '../host/environment.ts';
-import { LOADS_MISSING, overloadsSharedDisk } from '../judge/index.ts';
+import { needsMoreTime } from '../judge/assessment.ts';
+import { loadReasons, LOADS_MISSING, overloadsSharedDisk } from '../judge/index.ts';
+import { LONG_LOAD_S } from '../judge/run/disks.ts';
 import { type ProbeOptions, runProbe, usualProbeS } from '../probe/index.ts';
 import { loadLine, probeLine, type ResultOf } from '../report/index.ts';
 import type { Step } from '../results/progress.ts';
@@ -27,6 +29,9 @@ import { OF_LOAD, profilesOf, withDefaults, without, type ClusterArguments } fro
 
 /** What strains a control plane most: the rollout of a release, a flood of events, and many CI jobs. */
 const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
+
+/** Enough requests for a p99 of each kind, and the shortest time in which ci-200-jobs has all its jobs. */
+const LOAD_S = 10;
 
 /** One for each member and one for the load. With fewer, the loads would measure the wait for a CPU. */
 const CPUS_FOR_THREE = DEFAULT_MEMBERS + 1;
@@ -51,8 +56,11 @@ export const ASSESS_OPTIONS = {
     ...LOAD_OPTIONS.dataRoot,
     help: 'Directory on the disk where started members keep their data (default: the path)',
   },
-  // Enough requests for a p99 of each kind, and the shortest time in which ci-200-jobs has all its jobs.
-  durationS: option('--duration', measuredSeconds, 'Stretch or shorten the load of each profile to this time', '10s'),
+  durationS: option(
+    '--duration',
+    measuredSeconds,
+    `Stretch or shorten the load of each profile to this time (default: ${LOAD_S}s, and ${LONG_LOAD_S}s if that decides)`,
+  ),
 };
 
 /** They get what was measured, also if the task then ends with an error. */
@@ -74,7 +82,7 @@ export async function assessTask(
   }
   const plan = given.plan === undefined ? undefined : readPlan(given.plan, context);
   const stated = plan === undefined ? given : withClusterOf(plan, given, context);
-  const args = forTarget(stated, context);
+  const args = forTarget({ ...stated, durationS: given.durationS ?? LOAD_S }, context);
   const dataRoot = args.dataRoot ?? args.path ?? '.';
   const gently = args.dataRoot === undefined ? `test it gently with etcdmark probe ${shellWord(dataRoot)}` : undefined;
   const spec = targetSpec(args, context);
@@ -83,7 +91,7 @@ export async function assessTask(
     // The probe takes the size of a running cluster's database too.
     const databaseBytes = checked.backup?.bytes ?? stated.databaseBytes;
     const described = { ...stated, databaseBytes, peerRttMs: args.linkRttMs || stated.peerRttMs };
-    return assess(checked, { described, plan }, context, listeners);
+    return assess(checked, { described, plan, mayGoOn: given.durationS === undefined }, context, listeners);
   });
 }
 
@@ -107,7 +115,11 @@ function withClusterOf<Arguments extends ClusterArguments>(
 
 async function assess(
   args: LoadArguments<typeof ASSESS_OPTIONS>,
-  { described, plan }: { readonly described: ClusterArguments; readonly plan: Plan | undefined },
+  {
+    described,
+    plan,
+    mayGoOn,
+  }: { readonly described: ClusterArguments; readonly plan: Plan | undefined; readonly mayGoOn: boolean },
   context: TaskContext,
   { onPartial, onProbe, onLoads }: Listeners,
 ): Promise<ResultOf<'assessment'>> {
@@ -156,11 +168,19 @@ async function assess(
   for (const { profile, steps } of loads) {
     if (signal.aborted) break;
     const upkeep = runs[0]?.target.snapshot;
-    const measure = (): Promise<Run | undefined> =>
-      unlessInterrupted(
-        measureLoad({ profile, spec: specOnDisk, steps, ceilingPerS, facts, disk, upkeep }, args, context),
-        signal,
-      );
+    const earlierCommitsMs = runs.map(({ server }) => server.backendCommitMs);
+    const measure = (loadS = args.durationS): Promise<Run | undefined> => {
+      const load = {
+        profile,
+        spec: specOnDisk,
+        steps,
+        ceilingPerS,
+        facts: { ...facts, ...(disk && { earlierCommitsMs }) },
+        disk,
+        upkeep,
+      };
+      return unlessInterrupted(measureLoad(load, { ...args, durationS: loadS }, context), signal);
+    };
     let run = await measure();
     if (run === undefined) break;
     // In production each member has a disk of its own, so only one member alone can show that the disk is too slow.
@@ -177,6 +197,14 @@ async function assess(
       specOnDisk = { ...specOnDisk, members: 1 };
       const alone = await measure();
       if (alone) run = { ...alone, warnings: [...(alone.warnings ?? []), { code: 'one-member', text: note }] };
+    }
+    if (mayGoOn && !signal.aborted && needsMoreTime(run)) {
+      const note = `${LOAD_S} s of ${profile.name} could not decide, so it ran again for ${LONG_LOAD_S} s. The short load had: ${loadReasons(run)[0]!.text}`;
+      progress.note(`${profile.name} is near a limit, so it runs again for ${LONG_LOAD_S} s.`);
+      const kept = (run.warnings ?? []).filter(({ code }) => code === 'one-member');
+      const longer = await measure(LONG_LOAD_S);
+      if (longer)
+        run = { ...longer, warnings: [...(longer.warnings ?? []), ...kept, { code: 'measured-on', text: note }] };
     }
     runs.push(run);
     onLoads?.(assessedSoFar(runs, profiles));

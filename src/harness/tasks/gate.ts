@@ -1,5 +1,5 @@
 /** Decides whether a candidate is worse than a baseline, from slices measured alternately on this machine. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { definedOf } from '../../common/base/defined.ts';
@@ -25,7 +25,7 @@ import { clusterField, formatBytes } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertEndpointsSafe, generatorsFor, preloadedBytes, withRoomFor } from '../runner/index.ts';
 import { storeProfiles } from '../store/profiles.ts';
-import { dryRun } from '../workload/index.ts';
+import { dryRun, type Profile } from '../workload/index.ts';
 import { asRepetition } from '../results/progress.ts';
 import { commandText, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
@@ -90,6 +90,12 @@ export async function gateTask(given: GateArgs, context: TaskContext): Promise<G
   const { baseline, candidate } = given;
   if (baseline === undefined) throw new UsageError('--baseline is missing: name what is known to be good');
   if (candidate === undefined) throw new UsageError('--candidate is missing: name what must not be worse');
+  const stored = [baseline, candidate].find((side) => /^\S+\.json$/.test(side) || existsSync(join(side, 'run.json')));
+  if (stored !== undefined) {
+    throw new OperationError(
+      `${stored} is a stored result, but a gate starts both sides: use etcdmark compare BASELINE CANDIDATE`,
+    );
+  }
   const typed = [
     parseSide(baseline, '--baseline', context.env),
     parseSide(candidate, '--candidate', context.env),
@@ -173,11 +179,20 @@ async function gateOf(
     candidate: sideOf('candidate'),
     ...definedOf({ changes: changesBetween(args.baseline, args.candidate) }),
     startedAt,
-    notes: [...notes, ...measured.notes, ...(stored?.notes ?? [])],
+    notes: [...notes, ...unusedThresholds(loads), ...measured.notes, ...(stored?.notes ?? [])],
     ...(stored && { explanation: stored.explanation }),
     command: commandText(context.argv),
     environment: environmentOf(context.version, args.label),
   };
+}
+
+function unusedThresholds(loads: readonly Profile[]): string[] {
+  return loads
+    .filter(({ thresholds }) => thresholds.length > 0)
+    .map(
+      ({ name }) =>
+        `The gate compares the sides, and ignores the thresholds of ${name}. To judge those, use etcdmark run.`,
+    );
 }
 
 function contentBytes({ databaseBytes, scenarios }: GatePlan): number {

@@ -39,6 +39,7 @@ import {
   warmUp,
   withCompaction,
   withRoomFor,
+  type MeasureRunOptions,
   type RunProfileOptions,
   type Upkeep,
 } from '../runner/index.ts';
@@ -215,7 +216,7 @@ interface Load extends Pick<RunProfileOptions, 'profile' | 'ceilingPerS' | 'pref
   readonly disk?: Probe | undefined;
   /** If an earlier load on the same backup and disk has timed it. */
   readonly upkeep?: Upkeep | undefined;
-  readonly findKnee?: ((options: RunProfileOptions) => Promise<Knee | undefined>) | undefined;
+  readonly findKnee?: ((options: MeasureRunOptions) => Promise<Knee | undefined>) | undefined;
 }
 
 /** The CPU suite runs while no member that was started here does, so that a wasteful etcd cannot pass for a slow machine. */
@@ -241,7 +242,7 @@ async function loadNewTarget(
   const upkeep = known ?? (await upkeepFor(load.profile, spec, args, context));
   const start = (): Promise<Target> => startTargetFor(load.profile, spec, upkeep, args, context);
   let target = await start();
-  const options: Omit<RunProfileOptions, 'target'> = {
+  const options: Omit<MeasureRunOptions, 'target'> = {
     ...load,
     clock,
     signal,
@@ -251,6 +252,9 @@ async function loadNewTarget(
     durationS: args.durationS,
     rateScale: args.rateScale,
     allowKubernetes: args.allowKubernetes,
+    command: commandText(context.argv),
+    environment: environmentOf(context.version, args.label),
+    facts: { ...facts, ...(args.strictCommits && { isStrict: true }) },
     allowCompaction: isStartedHere || args.allowCompaction,
   };
   try {
@@ -271,11 +275,8 @@ async function loadNewTarget(
       },
       target,
       profile: withCompaction(load.profile, databaseBytes),
-      facts: { ...facts, ...(args.strictCommits && { isStrict: true }) },
       disk,
       knee,
-      command: commandText(context.argv),
-      environment: environmentOf(context.version, args.label),
       leaveKeys: isStartedHere,
       onPartial: args.output === undefined ? undefined : partialRunWriter(args.output, (text) => progress.note(text)),
     });

@@ -42,7 +42,7 @@ import { connectionSettings, DEFAULT_MEMBERS } from './target-options.ts';
 import { type ClusterArguments, heaviestOf, OF_LOAD, profileNamesOf, profilesOf, without } from './your-cluster.ts';
 
 /** The cluster, and what else its source has measured. */
-interface Described extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'provenLoad'> {
+interface Described extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom'> {
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;
   readonly growthPerMonth?: number | undefined;
@@ -215,9 +215,7 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
 
 /** What a run shows about its disk and about the highest rate of its profile. */
 export function describedRun(run: Run, compactEveryS?: number): Described {
-  const { profile, target, knee, total, durationS, disk, facts } = run;
-  const ratePerS = total.scheduled / Math.max(1, durationS);
-  const interval = ratePerS > 0 ? (knee?.intervalPerS ?? undefined) : undefined;
+  const { profile, target, knee, disk, facts } = run;
   return {
     source: `From the run of ${profile.name} on ${run.startedAt.slice(0, 10)}`,
     stated: run.cluster,
@@ -228,7 +226,7 @@ export function describedRun(run: Run, compactEveryS?: number): Described {
     version: target.kind === 'bundled' ? undefined : target.version,
     peerRttMs: facts?.peerRtt?.meanMs,
     disk: disk && modelFromProbe(disk, disk.path),
-    provenLoad: interval && [interval[0] / ratePerS, interval[1] / ratePerS],
+    headroom: knee?.headroom,
   };
 }
 

@@ -9,10 +9,11 @@ import {
   assertActionsAllowed,
   lengthS,
   MOST_TRIALS,
+  objectiveOf,
   parseSlo,
   searchKnee,
   withObjective,
-  type RunProfileOptions,
+  type MeasureRunOptions,
 } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
@@ -28,6 +29,7 @@ import { peerFacts, targetSpec } from './target-options.ts';
 import { STEADY_PROFILE } from '../profiles/load.ts';
 import { profilesOf, YOUR_CLUSTER } from './your-cluster.ts';
 
+/** For a search with a profile that has no limit for its response time. */
 const DEFAULT_SLO = 'p99<50ms';
 /** Measured time of each trial when --find-knee searches. */
 const KNEE_TRIAL_S = 10;
@@ -52,11 +54,15 @@ export const RUN_OPTIONS = {
     isSettable: true,
   },
   prefix: option('--prefix', keyPrefix, 'Prefix of the keys to write (default: /etcdmark/registry)'),
-  findKnee: toggle('--find-knee', `Search for the highest rate that meets --slo (default: ${DEFAULT_SLO})`),
+  findKnee: toggle('--find-knee', 'Search for how many times this load the target carries within its limits'),
   slo: option(
     '--slo',
     { placeholder: 'SLO', parse: parseSlo },
-    'Response time that the run must meet, such as p99<50ms (default: the limits of the profile)',
+    'Response time that the run must meet, such as p95<20ms (default: the limits of the profile)',
+  ),
+  onlyThresholds: toggle(
+    '--only-thresholds',
+    'Let only --slo, the thresholds of the profile and the audit decide; the rest are notes',
   ),
   ...LOAD_OPTIONS,
   ...grouped('Load from other machines (with --endpoints)', {
@@ -81,6 +87,9 @@ export function loadOf(
   if (other !== undefined)
     throw new UsageError(`run sends one load: name ${loaded.name} or ${other.name}, or use assess`);
   const profile = args.slo === undefined ? loaded : withObjective(loaded, args.slo);
+  if (args.onlyThresholds && profile.thresholds.length === 0) {
+    throw new UsageError(`--only-thresholds: ${profile.name} has no thresholds: add one, as in --slo 'p95<20ms'`);
+  }
   const spec = targetSpec(args, context);
   const isStartedHere = spec.kind !== 'endpoints';
   assertPlace(args);
@@ -107,7 +116,11 @@ async function runLoad(
   context: TaskContext,
 ): Promise<Run> {
   const { clock, progress } = context;
-  const facts = { ...(await peerFacts(args, context)), ...quotaFacts(profile, args, context) };
+  const facts = {
+    ...(await peerFacts(args, context)),
+    ...quotaFacts(profile, args, context),
+    ...(args.onlyThresholds && { onlyThresholds: true }),
+  };
   await checkLoad([profile], spec, args);
   const search = args.findKnee ? kneeSearch(profile, args, context) : undefined;
   const steps = loadSteps(profile.name, profile, spec, args);
@@ -125,12 +138,12 @@ async function runLoad(
 
 function kneeSearch(
   profile: Profile,
-  { slo = parseSlo(DEFAULT_SLO), durationS: trialS = KNEE_TRIAL_S }: RunArguments,
+  { slo = objectiveOf(profile) ?? parseSlo(DEFAULT_SLO), durationS: trialS = KNEE_TRIAL_S }: RunArguments,
   { progress }: TaskContext,
-): { step: Step; find: (options: RunProfileOptions) => Promise<Knee> } {
+): { step: Step; find: (options: MeasureRunOptions) => Promise<Knee> } {
   const aboutS = MOST_TRIALS * (lengthS(profile, trialS) + AROUND_LOAD_S);
   const step = { phase: 'searching for the highest rate', aboutS, mayEndEarly: true };
-  const find = (options: RunProfileOptions): Promise<Knee> => {
+  const find = (options: MeasureRunOptions): Promise<Knee> => {
     progress.begin(step);
     return searchKnee({
       ...options,

@@ -41,13 +41,13 @@ const ActionSchema = z.strictObject({
 
 /** `total` or a class of requests, and one of its figures. Checked here, because otherwise only a run would find a typo. */
 const THRESHOLD_METRIC =
-  /^(?:total|operations\..+)\.(?:scheduled|completed|errors|skipped|conflicts|ratePerS|errorShare|completedShare|errorsByCode\.[A-Z_]+|(?:response|service)Ms\.(?:count|min|p50|p90|p99|p999|max|mean|stdDev))$/;
+  /^(?:total|operations\..+)\.(?:scheduled|completed|errors|skipped|conflicts|ratePerS|errorShare|completedShare|errorsByCode\.[A-Z_]+|(?:response|service)Ms\.(?:count|min|p(?:[1-9]\d*|[1-9]\d?\.\d+)|max|mean|stdDev))$/;
 
 /** A run passes only if all thresholds hold. */
 export const ThresholdSchema = z.strictObject({
   metric: z
     .string()
-    .regex(THRESHOLD_METRIC, 'a metric is total or operations.CLASS, and a figure, such as total.responseMs.p99'),
+    .regex(THRESHOLD_METRIC, 'a metric is total or operations.CLASS, and a figure, such as total.responseMs.p95'),
   comparison: z.enum(['<', '<=', '>', '>=', '=']),
   value: numeric(z.number()),
   unit: z.string().optional(),
@@ -55,7 +55,7 @@ export const ThresholdSchema = z.strictObject({
 });
 
 const VALUE_UNITS = [
-  { metric: /Ms\.(?!count$)\w+$/, dimension: DURATION_MS, unit: 'ms', example: '100ms' },
+  { metric: /Ms\.(?!count$)[\w.]+$/, dimension: DURATION_MS, unit: 'ms', example: '100ms' },
   { metric: /\.ratePerS$/, dimension: RATE_PER_S, unit: '/s', example: '200/s' },
   { metric: /Share$/, dimension: SHARE, unit: '', example: '5%' },
   { metric: /./, dimension: NUMBER, unit: '', example: '10' },
@@ -253,7 +253,9 @@ function describeIssue(issue: Issue, data: unknown): string {
   }
   if (issue.code === 'invalid_type' && valueAt(issue.path, data) === undefined) return `${place}missing`;
   if (issue.code === 'invalid_value') {
-    return `${place}${describeValue(valueAt(issue.path, data))}; allowed: ${issue.values.map(String).join(', ')}`;
+    // YAML takes a bare > for the start of a folded text.
+    const quotes = issue.values.includes('>') ? ', each with quotes' : '';
+    return `${place}${describeValue(valueAt(issue.path, data))}; allowed: ${issue.values.map(String).join(', ')}${quotes}`;
   }
   return `${place}${issue.message}`;
 }

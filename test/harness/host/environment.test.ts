@@ -75,7 +75,8 @@ describe('cgroup limits', () => {
       '/proc/7/cgroup': '0::/b\n3:cpu,cpuacct:/\n',
       '/sys/fs/cgroup/cpu/cpu.stat': 'throttled_time 2000000000\n',
     };
-    expect([v2, v1, {}].map((tree) => throttledSeconds(files(tree), 7))).toEqual([1.5, 2, undefined]);
+    const byParent = { ...v2, '/proc/7/cgroup': '0::/a/b\n', '/sys/fs/cgroup/a/b/cpu.stat': 'throttled_usec 0\n' };
+    expect([v2, v1, byParent, {}].map((tree) => throttledSeconds(files(tree), 7))).toEqual([1.5, 2, 1.5, undefined]);
   });
 
   it('are null if the machine itself is the limit', () => {

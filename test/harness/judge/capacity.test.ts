@@ -1,8 +1,7 @@
-/** Quota, snapshot count and the highest rate, on both sides of each limit. */
+/** Quota and snapshot count, on both sides of each limit. */
 import { expect, it } from 'vitest';
 import { capacity, quotaForLoad } from '../../../src/harness/judge/capacity.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota, quotaFor } from '../../../src/harness/judge/index.ts';
-import { whyMissed } from '../../../src/harness/judge/trial.ts';
 import { bundled, GIB, remote, setting } from './advised.ts';
 import { server, total } from './gate/runs.ts';
 
@@ -67,20 +66,3 @@ it.each([
   const advice = capacity({ run, facts: {} }).find(({ id }) => id === 'snapshot-count')!;
   expect([advice.answer, advice.because.map(({ id }) => id)]).toEqual([answer, why]);
 });
-
-it.each([
-  [49, 10, 0, true, undefined],
-  [50, 0, 0, false, { id: 'slow', quantile: 'p99', needed: 50 }],
-  [49, 11, 0, false, { id: 'unsent', measured: 0.89 }],
-  [50, 0, 0, true, { id: 'generator' }],
-  [1, 0, 1, true, { id: 'errors', measured: 1 }],
-  [null, 0, 0, false, { id: 'unanswered' }],
-])(
-  'a trial with a p99 of %s ms, %i of 100 skipped, %i errors, saturated %s: %j',
-  (p99, skipped, errors, saturated, miss) => {
-    const stats = { ...remote.total, scheduled: 100, skipped, errors, responseMs: { ...remote.total.responseMs, p99 } };
-    expect(whyMissed({ ratePerS: 1, total: stats, saturated }, { text: '', quantile: 'p99', limitMs: 50 })).toEqual(
-      miss,
-    );
-  },
-);

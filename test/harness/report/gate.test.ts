@@ -4,7 +4,7 @@ import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
-import { render, renderGateJUnit } from '../../../src/harness/report/index.ts';
+import { render, renderJUnit } from '../../../src/harness/report/index.ts';
 import { wordedDecision } from '../../../src/harness/report/wording/gate.ts';
 import { markdownOf } from '../../support/reports.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
@@ -77,7 +77,7 @@ describe('the result of a gate', () => {
   });
 
   it('fails in JUnit only what fails the gate', () => {
-    const xml = renderGateJUnit(documentOf(pairsOf(40, 1.2)));
+    const xml = renderJUnit(documentOf(pairsOf(40, 1.2)));
     expect(xml).toContain('tests="3" failures="1" skipped="1"');
   });
 
@@ -142,7 +142,7 @@ describe('the result of a gate', () => {
     } as const;
     const document = documentOf([], { verdict: 'fail', results: [problem] });
     expect(await render(document, 'text', PLAIN)).toMatch(/^✗ FAIL {2}The candidate ended\./);
-    expect(renderGateJUnit(document)).toContain('message="The candidate ended."');
+    expect(renderJUnit(document)).toContain('message="The candidate ended."');
   });
 
   it('shows the labels of the job', async () => {

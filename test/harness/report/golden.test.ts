@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { HistogramLogReader } from 'hdr-histogram-js';
 import { describe, expect, it } from 'vitest';
-import { render, renderAssessmentJUnit } from '../../../src/harness/report/index.ts';
+import { render } from '../../../src/harness/report/index.ts';
 import { renderIntervalLog } from '../../../src/harness/report/interval-log.ts';
 import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';
@@ -51,7 +51,7 @@ describe('the reports of a Run', () => {
     const runs = [healthy, slow];
     const assessment = { schemaVersion: 1, kind: 'assessment', verdict: 'fail', runs } as const;
     expectGolden('report/assessment.md', await render(assessment, 'markdown'));
-    expectGolden('report/assessment.xml', renderAssessmentJUnit(runs));
+    expectGolden('report/assessment.xml', renderJUnit(assessment));
     expectGolden('report/assessment.txt', await render(assessment, 'text'));
   });
 

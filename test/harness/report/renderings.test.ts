@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Run } from '../../../src/harness/results/run/index.ts';
-import { loadLine, render, renderGateJUnit } from '../../../src/harness/report/index.ts';
+import { loadLine, render, renderJUnit } from '../../../src/harness/report/index.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';
 import { html, type Html } from '../../../src/harness/report/html.ts';
 import { upgraded } from '../../../src/harness/store/upgrade.ts';
@@ -123,6 +123,7 @@ describe('the terminal', () => {
 
 describe('a gate', () => {
   const judgement = {
+    kind: 'gate',
     verdict: 'fail',
     results: [
       { metric: 'total.responseMs.p99', verdict: 'fail', text: 'worse by more than 10% <b>' },
@@ -132,7 +133,7 @@ describe('a gate', () => {
   } as const;
 
   it('is a JUnit test suite with a case for each metric', () => {
-    const xml = renderGateJUnit(judgement);
+    const xml = renderJUnit(judgement);
     expect(xml).toContain('tests="3" failures="1" skipped="1"');
     expect(xml).toContain('<failure message="worse by more than 10% &#60;b&#62;"/>');
     expect(xml).toContain('<skipped message="too few pairs"/>');

@@ -46,3 +46,9 @@ it.each([
 ])('a closed loop of %o gets %i', (loop, count) => {
   expect(generatorsFor([reads({ kind: 'closed', ...loop })], LARGE)).toBe(count);
 });
+
+it('counts the events that watches get', () => {
+  const profile = loadProfile('watch-fanout');
+  const withWatches = (count: number) => ({ ...profile, watches: [{ ...profile.watches[0]!, count }] });
+  expect([100, 4_000, 400_000].map((count) => generatorsFor([withWatches(count)], LARGE))).toEqual([1, 10, 32]);
+});

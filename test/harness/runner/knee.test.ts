@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
-import { findKnee, parseSlo, trialText } from '../../../src/harness/runner/knee.ts';
+import { findKnee, type Trial, trialText } from '../../../src/harness/runner/knee.ts';
+import { parseSlo } from '../../../src/harness/runner/objective.ts';
 import { KneeSchema } from '../../../src/harness/results/run/run.ts';
 import { emptyOperationStats } from '../../support/run-builder.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
-import type { Trial } from '../../../src/harness/judge/trial.ts';
 
 const BASE_PER_S = 100;
 
 /** A server whose response time grows without bound as the rate approaches `capacityPerS` (M/M/1). */
-function server(capacityPerS: number, change: (ratePerS: number) => Partial<Trial> = () => ({})) {
+function server(capacityPerS: number) {
   return (scale: number): Promise<Trial> => {
     const ratePerS = scale * BASE_PER_S;
     const latencyMs = ratePerS < capacityPerS ? 1_000 / (capacityPerS - ratePerS) : 60_000;
@@ -20,7 +20,12 @@ function server(capacityPerS: number, change: (ratePerS: number) => Partial<Tria
       ratePerS: Math.min(ratePerS, capacityPerS),
       responseMs: latencyOf([latencyMs]),
     };
-    return Promise.resolve({ ratePerS, total, saturated: false, ...change(ratePerS) });
+    const reason = { metric: 'total.responseMs.p99', verdict: 'fail', text: 'p99 must be below 50 ms.' } as const;
+    return Promise.resolve({
+      ratePerS,
+      total,
+      miss: latencyMs < 50 ? undefined : { reason, limit: 'disk', isLowerBound: false },
+    });
   };
 }
 
@@ -32,6 +37,8 @@ describe('findKnee', () => {
     expect(knee.maxRatePerS).toBeLessThanOrEqual(1_480);
     expect(knee.intervalPerS![1] / knee.intervalPerS![0]).toBeLessThan(1.12);
     expect(knee.intervalPerS![1]).toBeGreaterThan(1_480);
+    expect(knee.headroom).toMatchObject({ limit: 'disk', isLowerBound: false });
+    expect(knee.headroom!.factor).toBeCloseTo(knee.maxRatePerS! / BASE_PER_S);
     expect(KneeSchema.parse(knee).usl?.lambda).toBeGreaterThan(0);
   });
 
@@ -46,34 +53,17 @@ describe('findKnee', () => {
     expect(knee).toMatchObject({ maxRatePerS: null, intervalPerS: null });
   });
 
-  it('holds a rate that meets the objective, however busy the load generator was', async () => {
-    const trial = server(1_500, () => ({ saturated: true }));
-    const knee = await findKnee({ slo: parseSlo('p99<50ms'), seed: 1, trial });
-    expect(knee.maxRatePerS).toBeGreaterThan(1_480 * 0.9);
-  });
-
-  it.each<[string, Partial<Trial['total']>, boolean, string]>([
-    ['failed requests', { errors: 3 }, false, '3 requests failed'],
-    ['no answer', { responseMs: latencyOf([]) }, false, 'no request was answered'],
-    ['a slow answer', { responseMs: latencyOf([60]) }, false, 'p99 must be below 50 ms'],
-    ['a busy load generator', { responseMs: latencyOf([60]) }, true, 'the load generator was at its limit'],
-    ['requests that were not sent', { skipped: 200 }, false, 'only 80% of the requests were sent'],
-  ])('says why a rate was not held: %s', async (_, change, saturated, miss) => {
-    const trial = async (scale: number): Promise<Trial> => {
-      const { ratePerS, total } = await server(1_500)(scale);
-      return { ratePerS, total: { ...total, ...change }, saturated };
-    };
-    const { points } = await findKnee({ slo: parseSlo('p99<50ms'), seed: 1, trial });
-    expect(new Set(points.map((point) => point.miss))).toEqual(new Set([miss]));
-  });
-
   it('ends after the last trial, also if every rate is held', async () => {
     const progress: (number | undefined)[] = [];
     const onTrial = ({ nextPerS }: { nextPerS: number | undefined }): void => void progress.push(nextPerS);
     const knee = await findKnee({ slo: parseSlo('p99<50ms'), seed: 1, trial: server(1e9), onTrial });
     expect(progress).toHaveLength(knee.points.length);
     expect(progress.findIndex((nextPerS) => nextPerS === undefined)).toBe(knee.points.length - 1);
-    expect(knee).toMatchObject({ maxRatePerS: knee.points.at(-1)!.ratePerS, intervalPerS: null });
+    expect(knee).toMatchObject({
+      maxRatePerS: knee.points.at(-1)!.ratePerS,
+      intervalPerS: null,
+      headroom: { limit: 'none', isLowerBound: true },
+    });
   });
 });
 
@@ -104,7 +94,16 @@ describe('parseSlo', () => {
     expect(parseSlo('p999 < 0.5s')).toEqual({ text: 'p999 < 0.5s', quantile: 'p999', limitMs: 500 });
   });
 
-  it.each(['p95<5ms', 'p99>5ms', 'p99<5', '', 'p99<ms'])('refuses "%s"', (text) => {
+  it.each([
+    ['p95<5ms', 'p95'],
+    ['p(95)<5ms', 'p95'],
+    ['p99.99<5ms', 'p99.99'],
+    ['p9999<5ms', 'p99.99'],
+  ])('takes %s', (text, quantile) => {
+    expect(parseSlo(text).quantile).toBe(quantile);
+  });
+
+  it.each(['p0<5ms', 'p101.5<5ms', 'p99>5ms', 'p99<5', '', 'p99<ms'])('refuses "%s"', (text) => {
     expect(() => parseSlo(text)).toThrow(UsageError);
   });
 });

@@ -14,7 +14,7 @@ import { oneOf, option, required, text, toggle } from '../../tasks/options.ts';
 import { PEER_OPTIONS, peerFacts } from '../../tasks/target-options.ts';
 import { verifyTimeouts } from '../../tasks/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
-import { OWN_REPORT_OPTION, print, savePage } from '../print.ts';
+import { OWN_REPORT_OPTION, print, saveReports } from '../print.ts';
 
 export const adviseCommand = defineCommand({
   name: 'advise',
@@ -54,11 +54,11 @@ export const adviseCommand = defineCommand({
       const tried = await verifyTimeouts(runs[0]!, recommendations, context);
       const advice = { schemaVersion: 1, kind: 'advice', recommendations, tried, watchS: WATCH_S } as const;
       await print(advice, args, context);
-      await savePage(advice, args, context);
+      await saveReports(advice, args, context);
       return EXIT.done;
     }
     const whole = stored.kind === 'run' ? runs[0]! : assessmentOf(runs);
-    await savePage(whole, args, context);
+    await saveReports(whole, args, context);
     if (args.format !== undefined && !args.json) {
       // The settings of members that were started for the run are not the user's.
       const isUnknown = ({ setting }: Advised): boolean =>

@@ -7,7 +7,7 @@ import { writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
 import { assertSpaceLasted } from '../../tasks/load-options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, savePage } from '../print.ts';
+import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
 
 export const assessCommand = defineCommand({
@@ -19,7 +19,7 @@ export const assessCommand = defineCommand({
     ['assess --endpoints 10.0.0.1:2379 --peer-rtt-ms 0.8', 'A running cluster; without a path no disk is probed'],
     ['assess --peer 10.0.0.2:2380', 'With the measured round trip to another member, for the advice on timeouts'],
   ],
-  options: { ...ASSESS_OPTIONS, details: DETAILS_OPTION, report: OWN_REPORT_OPTION },
+  options: { ...ASSESS_OPTIONS, details: DETAILS_OPTION, report: OWN_REPORT_OPTION, ...OWN_CI_OPTIONS },
   common: ['--etcd', '--endpoints', '--plan', '--require-mount', '--details', '--report', '--output'],
   run: async (args, context) => {
     const { stdout, signal, log } = context;
@@ -33,12 +33,12 @@ export const assessCommand = defineCommand({
       const report = await writeAssessmentDirectory(assessment, args.output);
       log.info('stored the runs', { report });
       if (!args.json) stdout.write(`\nReport: ${report}\n`);
-      await savePage(assessment, args, context, dirname(report));
+      await saveReports(assessment, args, context, dirname(report));
     };
     const keepProbe = async (probe: Probe): Promise<void> => {
       await print(probe, args, context, extentOf(args));
       await keeper.end([probe], true);
-      await savePage(probe, args, context);
+      await saveReports(probe, args, context);
     };
     const listeners = {
       onPartial: keeper.soFar,

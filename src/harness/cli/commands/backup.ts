@@ -17,7 +17,7 @@ import {
   toggle,
 } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { DETAILS_OPTION, OWN_REPORT_OPTION, print, savePage } from '../print.ts';
+import { DETAILS_OPTION, OWN_REPORT_OPTION, print, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 
 export const backupCommand = defineCommand({
   name: 'backup',
@@ -46,6 +46,7 @@ export const backupCommand = defineCommand({
     skipHashCheck: toggle('--skip-hash-check', 'Accept a database without a checksum, copied from a data directory'),
     details: { ...DETAILS_OPTION, help: 'List every kind of object, not only the ten most numerous' },
     report: OWN_REPORT_OPTION,
+    ...OWN_CI_OPTIONS,
   },
   run: async (args, context) => {
     const { clock, signal, env, progress } = context;
@@ -70,7 +71,7 @@ export const backupCommand = defineCommand({
       progress,
     });
     await print(document, args, context, { details: args.details });
-    await savePage(document, args, context);
+    await saveReports(document, args, context);
     return exitCodeOf(document.verdict, signal.aborted);
   },
 });

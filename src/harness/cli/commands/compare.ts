@@ -10,7 +10,7 @@ import { readResult } from '../../store/read-result.ts';
 import { listOption, oneOf, option, required, text, toggle } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { OWN_REPORT_OPTION, printOrSave, savePage } from '../print.ts';
+import { OWN_REPORT_OPTION, printOrSave, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 
 export const compareCommand = defineCommand({
   name: 'compare',
@@ -26,6 +26,7 @@ export const compareCommand = defineCommand({
     history: option('--history', text('FOLDER'), 'Judge one run against the earlier runs in this folder'),
     machineChanged: toggle('--machine-changed', 'The machine is the change under test: judge although it differs'),
     report: OWN_REPORT_OPTION,
+    ...OWN_CI_OPTIONS,
     format: option('--format', oneOf(['text', 'markdown', 'html']), 'Format of the comparison', 'text'),
     output: outputFile('--output', 'Write to this new file instead of stdout'),
   },
@@ -54,7 +55,7 @@ export const compareCommand = defineCommand({
         ? pairComparison(compareStored(runs, args.machineChanged))
         : await withHistory(args.history, runs, args.machineChanged);
     await printOrSave(comparison, args, context);
-    await savePage(comparison, args, context);
+    await saveReports(comparison, args, context);
     return exitCodeOf(comparison.verdict, false);
   },
 });

@@ -5,7 +5,7 @@ import { answered, renderText } from '../../report/index.ts';
 import { DIAGNOSE_OPTIONS, diagnoseTask, watchCauses } from '../../tasks/diagnose.ts';
 import { givenFlags, toggle } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, savePage } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 
 export const diagnoseCommand = defineCommand({
   name: 'diagnose',
@@ -21,6 +21,7 @@ export const diagnoseCommand = defineCommand({
     ...DIAGNOSE_OPTIONS,
     details: DETAILS_OPTION,
     report: REPORT_OPTION,
+    ...OWN_CI_OPTIONS,
     watch: toggle('--watch', 'Go on until Ctrl-C, and print a line whenever the answer changes'),
   },
   common: ['--endpoints', '--for', '--offline', '--log', '--prometheus', '--details', '--report'],
@@ -38,7 +39,7 @@ export const diagnoseCommand = defineCommand({
     }
     const diagnosis = await diagnoseTask(args, context);
     await print(diagnosis, args, context, extentOf(args));
-    await savePage(diagnosis, args, context);
+    await saveReports(diagnosis, args, context);
     return exitCodeOf(diagnosis.verdict, context.signal.aborted);
   },
 });

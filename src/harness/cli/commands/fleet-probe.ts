@@ -52,7 +52,7 @@ import {
   usualVolumeBytes,
 } from '../../tasks/remote-hosts.ts';
 import { defineCommand, exitCodeOf, type CommandContext, type GLOBAL_OPTIONS } from '../command.ts';
-import { DETAILS_OPTION, print, REPORT_OPTION, savePage } from '../print.ts';
+import { DETAILS_OPTION, print, REPORT_OPTION, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 
@@ -120,6 +120,7 @@ const OPTIONS = {
   }),
   details: { ...DETAILS_OPTION, help: 'Also show the round trips, and each disk in full' },
   report: REPORT_OPTION,
+  ...OWN_CI_OPTIONS,
 };
 
 type FleetArguments = Omit<Values<typeof OPTIONS>, 'nodes'> & ClusterArguments & Values<typeof GLOBAL_OPTIONS>;
@@ -227,7 +228,7 @@ async function measureAndPrint(
   const fleet = { ...measured, startedAt, command: commandText(context.argv) };
   await print(fleet, args, context, { details: args.details });
   await keeper.end(fleet.hosts.flatMap(({ probe }) => probe ?? []));
-  await savePage(fleet, args, context);
+  await saveReports(fleet, args, context);
   if (fleet.hosts.every(({ probe }) => probe === undefined) && !signal.aborted) return EXIT.couldNot;
   return exitCodeOf(fleet.accepted === true ? 'pass' : fleet.verdict, signal.aborted);
 }

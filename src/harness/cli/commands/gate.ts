@@ -1,14 +1,13 @@
 /** `etcdmark gate`: decides whether a candidate is worse than a baseline, from slices measured alternately on this machine. */
 import { UsageError } from '../../../common/base/errors.ts';
 import type { GateDocument } from '../../results/gate.ts';
-import { render, renderGateJUnit } from '../../report/index.ts';
 import { addToGateHistory, checkGateHistory } from '../../store/history.ts';
 import { GATE_OPTIONS, gateTask, selfTest } from '../../tasks/gate.ts';
 import { option, text, toggle, wholeNumber } from '../../tasks/options.ts';
 import { bisectCodeOf } from '../bisect.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { writes, outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, savePage } from '../print.ts';
+import { writes } from '../outputs.ts';
+import { CI_OPTIONS, DETAILS_OPTION, extentOf, print, REPORT_OPTION, saveReports } from '../print.ts';
 
 export const gateCommand = defineCommand({
   name: 'gate',
@@ -29,8 +28,7 @@ export const gateCommand = defineCommand({
     ),
     bisect: toggle('--bisect', 'Exit as git bisect run expects: 1 if a metric is worse, 125 if this build cannot tell'),
     report: REPORT_OPTION,
-    junit: outputFile('--junit', 'Write the result to this new file as JUnit XML'),
-    markdown: outputFile('--markdown', 'Write the result to this new file as a table for a pull request'),
+    ...CI_OPTIONS,
     history: writes('lines', option('--history', text('FILE'), 'Append the result to this file as one line of JSON')),
   },
   common: ['--baseline', '--candidate', '--snapshot', '--time-budget', '--details', '--report'],
@@ -45,16 +43,13 @@ export const gateCommand = defineCommand({
         throw new UsageError('--self-test says nothing about a commit: remove either --self-test or --bisect');
       const result = await selfTest(args.selfTest, args, context, record);
       await print(result, args, context);
-      await savePage(result, args, context);
+      await saveReports(result, args, context);
       return exitCodeOf(result.verdict, context.signal.aborted);
     }
     const document = await gateTask(args.bisect ? { ...args, explain: args.explain ?? false } : args, context);
     await print(document, args, context, extentOf(args));
-    if (args.junit !== undefined) await context.save('--junit', args.junit, renderGateJUnit(document));
-    if (args.markdown !== undefined)
-      await context.save('--markdown', args.markdown, await render(document, 'markdown'));
     await record(document);
-    await savePage(document, args, context);
+    await saveReports(document, args, context);
     if (args.bisect && !document.partial) return bisectCodeOf(document);
     return exitCodeOf(document.verdict, document.partial);
   },

@@ -8,7 +8,15 @@ import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';
 import { planTask } from '../../tasks/plan.ts';
 import { defineCommand } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, printOrSave, savePage } from '../print.ts';
+import {
+  DETAILS_OPTION,
+  extentOf,
+  OWN_REPORT_OPTION,
+  print,
+  printOrSave,
+  OWN_CI_OPTIONS,
+  saveReports,
+} from '../print.ts';
 
 const OTHER_FORMATS = new Map([
   ['.json', 'JSON, use --json > FILE'],
@@ -37,6 +45,7 @@ export const planCommand = defineCommand({
     ),
     details: DETAILS_OPTION,
     report: OWN_REPORT_OPTION,
+    ...OWN_CI_OPTIONS,
     output: outputFile('--output', 'With --format markdown: write it to this new file. Otherwise as --report'),
   },
   common: ['--provider', '--disk', '--apiserver', '--details', '--report', '--format'],
@@ -45,7 +54,7 @@ export const planCommand = defineCommand({
     const plan = await planTask(args, context);
     if (args.format === 'markdown') {
       await printOrSave(plan, { ...args, format: args.format }, context);
-      await savePage(plan, args, context);
+      await saveReports(plan, args, context);
       return EXIT.done;
     }
     if (args.format === undefined || args.json) await print(plan, args, context, extentOf(args));
@@ -60,7 +69,7 @@ export const planCommand = defineCommand({
       await context.save('--output', args.output, await render(plan, 'html'));
       if (!args.json) stdout.write(`\nReport: ${args.output}\n`);
     }
-    await savePage(plan, args, context);
+    await saveReports(plan, args, context);
     return EXIT.done;
   },
 });

@@ -11,7 +11,7 @@ import { option, text, wholeNumber } from '../../tasks/options.ts';
 import { PROBE_OPTIONS, probedPaths, probeTask } from '../../tasks/probe.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { writes, outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, savePage } from '../print.ts';
+import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
 
 /** The minute of a default probe, and its start. */
@@ -44,6 +44,7 @@ export const probeCommand = defineCommand({
       option('--history', text('DIRECTORY'), 'Store the probe in this directory and show earlier ones of the disk'),
     ),
     report: REPORT_OPTION,
+    ...OWN_CI_OPTIONS,
     saveModel: outputFile('--save-model', 'Write a disk model for --disk-model to this new file'),
     recordFacts: outputFile(
       '--record-facts',
@@ -82,7 +83,7 @@ export const probeCommand = defineCommand({
     await print(args.json ? result : { ...result, history }, args, context, extent);
     await keeper.end(args.history === undefined ? probes : []);
     if (args.history !== undefined) await addToHistory(args.history, probes);
-    await savePage({ ...result, history }, args, context);
+    await saveReports({ ...result, history }, args, context);
     if (args.saveModel !== undefined) {
       await context.save('--save-model', args.saveModel, serializeModel(modelFromProbe(probes[0]!, args.saveModel)));
       if (!args.quiet) stderr.write(`wrote ${args.saveModel}\n`);

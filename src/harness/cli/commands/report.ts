@@ -10,7 +10,7 @@ import { readResult } from '../../store/read-result.ts';
 import { listOption, oneOf, option, text } from '../../tasks/options.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { outputFile } from '../outputs.ts';
-import { DETAILS_OPTION, linksToRuns, OWN_REPORT_OPTION, printOrSave, savePage } from '../print.ts';
+import { DETAILS_OPTION, linksToRuns, OWN_REPORT_OPTION, printOrSave, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 
 export const reportCommand = defineCommand({
   name: 'report',
@@ -34,6 +34,7 @@ export const reportCommand = defineCommand({
     ),
     details: DETAILS_OPTION,
     report: OWN_REPORT_OPTION,
+    ...OWN_CI_OPTIONS,
     format: option(
       '--format',
       oneOf(['html', 'markdown', 'text']),
@@ -60,11 +61,11 @@ export const reportCommand = defineCommand({
     const result = await resultAt(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
     // A setting is for all commands, and must not turn the page of `report RUN > page.html` into text.
     const details = args.details && !context.presetFlags?.includes('--details');
-    const isRead = context.stdout.isTTY || details || args.report !== undefined;
+    const isRead = context.stdout.isTTY || details || (args.report ?? args.junit ?? args.markdown) !== undefined;
     const format = args.format ?? (output === undefined && isRead ? 'text' : 'html');
     const links = await linksToRuns(result, paths[0], output ?? '.');
     await printOrSave(result, { json, format, output }, context, { links, details: args.details });
-    await savePage(result, args, context, paths[0]);
+    await saveReports(result, args, context, paths[0]);
     return EXIT.done;
   },
 });

@@ -12,7 +12,7 @@ import { withSnapshot } from '../../tasks/started-members.ts';
 import { withCompaction } from '../../runner/index.ts';
 import { dryRun } from '../../workload/index.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, savePage } from '../print.ts';
+import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 
 export const runCommand = defineCommand({
   name: 'run',
@@ -30,6 +30,7 @@ export const runCommand = defineCommand({
     dryRun: toggle('--dry-run', 'Show what would be sent, and send nothing'),
     details: DETAILS_OPTION,
     report: OWN_REPORT_OPTION,
+    ...OWN_CI_OPTIONS,
   },
   common: ['--etcd', '--endpoints', '--duration', '--slo', '--dry-run', '--details', '--report', '--output'],
   run: async (args, context) => {
@@ -57,7 +58,7 @@ export const runCommand = defineCommand({
       const page = await writeComparisonPage(result, directory);
       if (!args.json) stdout.write(`All disks: ${page}\n`);
     }
-    await savePage(result, args, context);
+    await saveReports(result, args, context);
     assertSpaceLasted(runs);
     return exitCodeOf(result.verdict, signal.aborted && (result.kind !== 'run' || result.partial));
   },

@@ -25,6 +25,7 @@ const OPENING = Buffer.concat([
   Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
   Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
 ]);
+const PEER_PORT = 2380;
 const TLS_ALERT = 0x15;
 const TLS_HANDSHAKE = 0x16;
 
@@ -95,6 +96,9 @@ async function diagnoseTls(endpoint: Endpoint, tls: TlsOptions, timeoutMs: numbe
   }
   if (spoke) {
     const text = certificateProblem(error, tls) ?? `fails the TLS handshake: ${oneLine(error.message)}`;
+    if ('port' in endpoint.address && endpoint.address.port === PEER_PORT) {
+      return { problem: 'certificate', text: `${text}. ${PEER_PORT} is usually the port for peers: try 2379` };
+    }
     return { problem: 'certificate', text };
   }
   const plain = await listen(endpoint, timeoutMs, OPENING);

@@ -1,6 +1,7 @@
 /** The checks of a disk, whichever command asks and wherever the figures come from. The worst check of the worst window decides. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Check, type HeldUp, type Latency, type Verdict, worstFirst } from '../../results/run/index.ts';
+import { sum } from '../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from '../thresholds.ts';
 import { type Bounds, slowCount, totalMs } from './bounds.ts';
 import { excessTime, judgeCount, SLOW_SHARE } from './percentile.ts';
@@ -77,9 +78,9 @@ function judgeSyncs({ walFsyncMs }: Subject, { thresholds, confidence, isForecas
 }
 
 /** Commits that are certainly below the limit at which they hold up applies only warn. So does a member that made none. */
-function judgeCommits({ backendCommitMs }: Subject, limits: Limits): Found | undefined {
+function judgeCommits({ backendCommitMs, otherCommitsMs = [] }: Subject, limits: Limits): Found | undefined {
   if (backendCommitMs === undefined) return undefined;
-  const found = byP99(backendCommitMs, commitLimitMs(limits), limits.confidence);
+  const found = byP99Among(backendCommitMs, otherCommitsMs, commitLimitMs(limits), limits.confidence);
   if (limits.isStrict || (found.verdict !== 'pass' && backendCommitMs.count > 0)) return found;
   const needed = limits.thresholds.backendCommitP99.value;
   return {
@@ -125,6 +126,20 @@ function byP99(latency: Latency, needed: number, confidence: number | undefined)
   if (latency.p99 === null) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
   const found = { ...byCount(slowCount(latency, needed), latency.count, confidence), measured: latency.p99, needed };
   return found.verdict === 'pass' ? found : { ...found, excess: excessTime(latency, needed) };
+}
+
+/** Samples that are too few to decide are counted together with the others of their kind. A sure fail stays one. */
+function byP99Among(own: Latency, others: readonly Latency[], needed: number, confidence: number | undefined): Found {
+  const found = byP99(own, needed, confidence);
+  if (found.verdict !== 'inconclusive' || !lacksSamples({ unit: 'ms', doubt: found.doubt })) return found;
+  const all = [own, ...others];
+  const slow = sum(all, (one) => slowCount(one, needed)[1]);
+  const { verdict } = judgeCount(
+    [slow, slow],
+    sum(all, ({ count }) => count),
+    confidence,
+  );
+  return verdict === 'pass' ? { ...found, verdict, isWarning: true } : found;
 }
 
 /** Assumed: a p99 with fewer than ten samples above it says little. */

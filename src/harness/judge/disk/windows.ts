@@ -21,6 +21,8 @@ export interface Window extends Partial<Period> {
   readonly member?: string | undefined;
   readonly walFsyncMs?: Latency | undefined;
   readonly backendCommitMs?: Latency | undefined;
+  /** Of the same kind and disk, from another time. They count if its own are too few to decide. */
+  readonly otherCommitsMs?: readonly Latency[] | undefined;
   /** A probe times it. Of a histogram, `heldUp` tells what it proves. */
   readonly writeWaitMs?: Latency | undefined;
   readonly heldUp?: HeldUp | undefined;

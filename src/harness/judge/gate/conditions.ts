@@ -50,7 +50,8 @@ const SAME_LOAD_SHARE = 0.1;
 export function loadDifferences(a: Run, b: Run): Difference[] {
   const setup = differences([a, b], SETUP);
   if (setup.length > 0 || a.partial || b.partial) return setup;
-  const plannedS = (run: Run): number => sum(run.phases ?? [], ({ durationS }) => durationS) || run.durationS;
+  const plannedS = (run: Run): number =>
+    run.schedule?.plannedS ?? (sum(run.phases ?? [], ({ durationS }) => durationS) || run.durationS);
   const isFar = (of: (run: Run) => number): boolean => Math.abs(of(a) - of(b)) > SAME_LOAD_SHARE * of(b);
   // The rate of a closed loop is a result.
   const isOtherCount = b.profile.loop !== 'closed' && isFar(({ total }) => total.scheduled);

@@ -14,7 +14,7 @@ export type RunFault = { readonly verdict: Verdict } & (
   | Ruling<'wrong-answer', { audit: NonNullable<Run['audit']> }>
   | Ruling<'failed-requests', { measured: number; usualBefore: number; mostBefore: number }>
   | Ruling<'lost-measurement', { metric: string }>
-  | Ruling<'missed-check', { worst: Check; baseline: Misses; candidate: Misses }>
+  | Ruling<'missed-check', { worst: Check; baseline: Misses; candidate: Misses; wasMs?: number }>
 );
 
 /** Counts whatever else differs: a wrong answer is wrong on every machine. */
@@ -79,6 +79,26 @@ function missedCheck(before: Checks, after: Checks): RunFault[] {
   // A figure near its limit is inconclusive now and then, on either side.
   const isMoreOften = failedAfter > SAME_CAUSE_FACTOR * failedBefore || missed(after) - missed(before) > MAJORITY;
   const isNew = before.every((check) => check === undefined);
-  const verdict = isClear ? 'fail' : isMoreOften || isNew ? 'inconclusive' : 'pass';
-  return [{ id: 'missed-check', verdict, worst, baseline: count(before), candidate: count(after) }];
+  // A check that both sides miss can still have got far worse.
+  const wasMs = typicalMs(before);
+  const isSlower = typicalMs(after) > DEFAULT_THRESHOLDS.slowerSyncs.value * wasMs;
+  const verdict = isClear ? 'fail' : isMoreOften || isNew || isSlower ? 'inconclusive' : 'pass';
+  return [
+    {
+      id: 'missed-check',
+      verdict,
+      worst,
+      baseline: count(before),
+      candidate: count(after),
+      ...(isSlower && { wasMs }),
+    },
+  ];
+}
+
+/** NaN if the check is of no time. */
+function typicalMs(checks: Checks): number {
+  const times = checks.flatMap((one) =>
+    one?.metric.includes('Ms.') ? ((one.id === 'member-disk' ? one.check : one).measured ?? []) : [],
+  );
+  return times.length === 0 ? NaN : median(times);
 }

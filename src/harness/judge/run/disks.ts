@@ -1,5 +1,5 @@
 /** What a run stores about the disks of its members, judged as in a diagnosis. */
-import { isMeasured, type MeasuredRun, type RunEvent, worstFirst } from '../../results/run/index.ts';
+import { isMeasured, type Latency, type MeasuredRun, type RunEvent, worstFirst } from '../../results/run/index.ts';
 import { waitedMs } from '../cpu-waits.ts';
 import { longestMs } from '../disk/bounds.ts';
 import { CHECKS, lacksSamples, OWN_DOUBTS, slowestFirst } from '../disk/checks.ts';
@@ -32,12 +32,26 @@ function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === 
       ...(window.fromS !== undefined && { fromS: window.fromS, toS: window.toS }),
       walFsyncMs: window.walFsyncMs,
       backendCommitMs: hasCommits ? window.backendCommitMs : undefined,
+      otherCommitsMs: window.fromS === undefined ? commitsOfSameKind(run) : [],
       heldUp: hasWaits ? window.heldUp : undefined,
     }));
     const longest = longestMs(whole.walFsyncMs, timings[0]!.backendCommitMs) ?? [0, 0];
     const longCalls = timedCalls({ fromS: 0, toS: Infinity, ms: longest }, own, run, hasCommits);
     return { member, windows: timings, longCalls, waits: runWaits(run).filter(isOwn) };
   });
+}
+
+/** The members wrote to the volume of the probe, with nothing beside them. */
+export function isAsProbed({ disk, target: { kind, neighbour, diskModel, volume } }: MeasuredRun): boolean {
+  if (disk === undefined || kind === 'endpoints' || (neighbour ?? diskModel) !== undefined) return false;
+  return volume === undefined || volume.device === disk.volume.device;
+}
+
+/** Those of the probe and of the earlier loads of an assessment. A filled database has larger commits than a probe. */
+function commitsOfSameKind(run: MeasuredRun): Latency[] {
+  const { disk, target, facts } = run;
+  if (!isAsProbed(run) || (target.fill ?? target.snapshot) !== undefined) return [];
+  return [disk?.backendCommitMs ?? [], facts?.earlierCommitsMs ?? []].flat();
 }
 
 /** The histogram of the whole run bounds its longest call, and the readings of each second tell when the long ones were. */
@@ -77,7 +91,7 @@ export function memberChecks(run: MeasuredRun): DiskCheck[] {
 }
 
 /** Assumed: a load of this length has the samples that a p99 needs. */
-const LONG_LOAD_S = 60;
+export const LONG_LOAD_S = 60;
 
 function withRemedy(check: DiskCheck, { disk, target, durationS }: MeasuredRun): DiskCheck {
   if (!OWN_DOUBTS.includes(check.doubt) || check.doubt === 'not-measured') return check;

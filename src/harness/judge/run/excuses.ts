@@ -27,7 +27,7 @@ export function meets(figure: number, { comparison, value }: Threshold): boolean
 export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: number): Excuse | undefined {
   const { generator, total } = run;
   const { metric } = threshold;
-  const isLatency = /(responseMs|serviceMs)\.\w+$/.test(metric);
+  const isLatency = /(responseMs|serviceMs)\.[\w.]+$/.test(metric);
   const isRate = /\.(ratePerS|completedShare|completed|skipped)$/.test(metric);
   const codes = Object.keys(total.errorsByCode ?? {});
   const isTimeout = /\.(errors|errorShare)$/.test(metric) && codes.join() === 'DEADLINE_EXCEEDED';
@@ -63,14 +63,18 @@ export function excuseForElections(run: MeasuredRun): Excuse | undefined {
     : undefined;
 }
 
+/** What other work on the test machine does to a member, whoever started it. */
+const OTHER_WORK: readonly Shortage['id'][] = ['other-programs', 'steal-time'];
+
 /**
- * Members that were started for the run have the CPUs of the test machine. Those of a user's cluster are part of what is tested, and so
- * are a pause that the profile plans, and all that one thread can do unless the question is about the disk.
+ * The CPU limit and the own work of a user's cluster are part of what is tested. So are a pause that the profile plans, and all that one
+ * thread can do unless the question is about the disk.
  */
 function testMachineShortage(run: MeasuredRun): Shortage | undefined {
-  const shortage = run.target.kind === 'endpoints' ? undefined : cpuShortage(runWaits(run));
-  const isPlanned = run.events?.some(({ kind }) => kind === 'fault') === true;
-  return isPlanned || (shortage?.id === 'saturated' && run.disk === undefined) ? undefined : shortage;
+  const shortage = cpuShortage(runWaits(run));
+  if (shortage === undefined || run.events?.some(({ kind }) => kind === 'fault')) return undefined;
+  if (run.target.kind === 'endpoints') return OTHER_WORK.includes(shortage.id) ? shortage : undefined;
+  return shortage.id === 'saturated' && run.disk === undefined ? undefined : shortage;
 }
 
 /** One request can meet several delays of a starved generator. The reads that etcdmark sends each second pass it by. */

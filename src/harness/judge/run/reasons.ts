@@ -39,6 +39,25 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
   return [first ?? { id: 'nothing-measured', metric: 'total.scheduled', verdict: 'inconclusive' }, ...others];
 }
 
+/** These tell whether the figures are those of the whole load, and of a target that gave right answers. */
+const ALWAYS_DECIDING: readonly RunRuling['id'][] = ['audit', 'nothing-measured', 'cut-short', 'volume-full'];
+
+/** For a user who wants only their own thresholds to decide, as measured. The other rulings that did not pass become notes. */
+export function byThresholds(run: MeasuredRun): Record<'deciding' | 'notes', RunRuling[]> {
+  // Without a request, the audit alone would pass.
+  const nothing: RunRuling = { id: 'nothing-measured', metric: 'total.scheduled', verdict: 'inconclusive' };
+  const all = run.total.scheduled === 0 && !run.partial ? [nothing] : judgeRun(run);
+  const isOwn = (one: RunRuling): boolean =>
+    one.id === 'limit' && (run.profile.thresholds ?? []).includes(one.threshold);
+  const decides = (one: RunRuling): boolean => isOwn(one) || ALWAYS_DECIDING.includes(one.id);
+  const asMeasured = (one: RunRuling): RunRuling =>
+    one.id === 'limit' && one.excuse ? { ...one, verdict: 'fail', doubt: undefined } : one;
+  return {
+    deciding: worstFirst(all.filter(decides).map(asMeasured)),
+    notes: all.filter((one) => !decides(one) && one.verdict !== 'pass'),
+  };
+}
+
 function probeRuling(probe: Probe): RunRuling {
   const [{ id, doubt }] = checksOf(probe);
   const metric = probe.verdict === 'pass' || id === 'wal-fsync' ? 'disk.walFsyncMs.p99' : 'disk.checks';
@@ -68,6 +87,8 @@ function limits(run: MeasuredRun): RunRuling[] {
     const found = { id: 'limit', metric: threshold.metric, measured, needed: threshold.value, threshold } as const;
     if (measured === undefined) return { ...found, verdict: 'inconclusive' };
     if (meets(measured, threshold)) return { ...found, verdict: 'pass' };
+    // A limit is for the whole load, and the first seconds have too few requests for it.
+    if (run.isInterrupted) return { ...found, verdict: 'inconclusive' };
     const excuse = excuseForMiss(run, threshold, measured);
     return { ...found, verdict: excuse ? 'inconclusive' : 'fail', doubt: excuse?.doubt, excuse };
   });

@@ -6,7 +6,7 @@ import { median, quantile, QUICKEST_SHARE, type TimeSpent } from '../diagnosis/c
 import { memberChecks } from './disks.ts';
 import { runWaits } from './timeline.ts';
 
-export const LATENCY_METRIC = /(responseMs|serviceMs)\.(p\d+|max|mean)$/;
+export const LATENCY_METRIC = /(responseMs|serviceMs)\.(p[\d.]+|max|mean)$/;
 const RATE_METRIC = /\.(ratePerS|skipped|stdDev)$/;
 
 /** For the first latency among the `missed` metrics, or else for the response p99. */

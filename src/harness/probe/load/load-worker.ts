@@ -20,6 +20,7 @@ import {
   type LoadWorkerData,
   preparedName,
   READY,
+  RECORDED,
   STOP,
   type TimedSample,
 } from './load.ts';
@@ -29,6 +30,8 @@ import { neighbourLoad } from './neighbour-load.ts';
 const BATCH_EVERY_MS = 200;
 /** Sending more at once would delay the next step. */
 const BATCH_SAMPLES = 128;
+/** For a load that pauses. Source: assumed; so rare that the syncs after a pause stay out of the p99 of a fast disk. */
+const PAUSE = { everyMs: 1000, maxMs: 100 };
 
 function send(message: LoadMessage): void {
   parentPort?.postMessage(message);
@@ -59,10 +62,14 @@ function run({ spec, control }: LoadWorkerData): number {
       if (sample === undefined) break;
       endMs = nowMs();
       batch.push({ atMs: endMs, lateMs, ...sample });
-      if (batch.length === BATCH_SAMPLES || endMs - sentMs >= BATCH_EVERY_MS) {
-        send({ kind: 'batch', batch: batch.splice(0) });
-        sentMs = endMs;
-      }
+      const isDue = spec.pausesForBatches
+        ? endMs - sentMs >= PAUSE.everyMs
+        : batch.length === BATCH_SAMPLES || endMs - sentMs >= BATCH_EVERY_MS;
+      if (!isDue) continue;
+      const recorded = Atomics.load(control, RECORDED);
+      send({ kind: 'batch', batch: batch.splice(0) });
+      sentMs = endMs;
+      if (spec.pausesForBatches) Atomics.wait(control, RECORDED, recorded, PAUSE.maxMs);
     }
     return cpuWaitMs() - waitedBeforeMs;
   } finally {

@@ -88,6 +88,11 @@ export interface LoadSpec {
   readonly restMs?: number;
   /** It runs beside the measured load. */
   readonly isBeside?: boolean;
+  /**
+   * It pauses while a batch is recorded. Recording takes the CPU that would complete the next syncs, which doubles the p99 of a fast disk
+   * if they follow each other without a break. A load with a schedule cannot pause.
+   */
+  readonly pausesForBatches?: boolean;
   readonly seed: number;
 }
 
@@ -140,6 +145,8 @@ export interface LoadWorkerData {
 export const STOP = 0;
 /** Index in `control`: the number of prepared files. */
 export const READY = 1;
+/** Index in `control`: the number of recorded batches. */
+export const RECORDED = 2;
 
 export type LoadMessage =
   | { readonly kind: 'batch'; readonly batch: SampleBatch }

@@ -14,6 +14,7 @@ import {
   type NeighbourSpec,
   preparedName,
   READY,
+  RECORDED,
   type RunningLoad,
   type SampleBatch,
   STOP,
@@ -48,7 +49,7 @@ function startWorker(
   report: { readonly prepared: (how: Preallocation) => void; readonly waited: (ms: number) => void },
 ): RunningLoad {
   const { shape } = spec;
-  const control = new Int32Array(new SharedArrayBuffer(8));
+  const control = new Int32Array(new SharedArrayBuffer(12));
   const prepare = (sequence: number, fileBytes: number): void => {
     const file = disk.open(`${shape.directory}/${preparedName(sequence)}`, 'create');
     try {
@@ -67,6 +68,11 @@ function startWorker(
     // The segment before the one just taken is complete. The first file never gets its final name.
     if (sequence > 0) disk.remove(`${shape.directory}/${sequence === 1 ? preparedName(0) : fileName(sequence - 1)}`);
   };
+  const record = (batch: SampleBatch): void => {
+    onBatch(batch);
+    Atomics.add(control, RECORDED, 1);
+    Atomics.notify(control, RECORDED);
+  };
   const isDatabase = shape.kind === 'commits' || shape.kind === 'database';
   if (shape.kind === 'neighbour') prepareNeighbour(disk, shape);
   else if (!isDatabase) prepare(0, shape.fileBytes);
@@ -83,7 +89,7 @@ function startWorker(
     let failure: Error | undefined;
     worker.on('message', (message: LoadMessage) => {
       try {
-        if (message.kind === 'batch') onBatch(message.batch);
+        if (message.kind === 'batch') record(message.batch);
         else if (message.kind === 'taken') settle(message.sequence);
         else if (message.kind === 'ended' && message.cpuWaitMs !== undefined) report.waited(message.cpuWaitMs);
         else if (message.kind === 'failed') failure ??= errorOf(message);

@@ -30,7 +30,8 @@ export const fio8000: Recipe = {
 function runLikeFio(name: string, file: Omit<AppendSpec, 'kind' | 'directory'>): Recipe['run'] {
   return async (context) => {
     const shape: AppendSpec = { kind: 'append', directory: context.nextDirectory(), ...file };
-    const spec = loadSpec(context, shape, context.options.ratePerS);
+    const { ratePerS } = context.options;
+    const spec = { ...loadSpec(context, shape, ratePerS), pausesForBatches: ratePerS === undefined };
     // Results are comparable with those of fio only without an early stop.
     const main = await context.measure(name, spec);
     return appendResult(main, shape);

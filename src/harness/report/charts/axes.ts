@@ -60,7 +60,7 @@ interface Lines {
   /** Each also has the field of `x`. */
   readonly values: readonly { readonly series: string; readonly ms: number }[];
   readonly x: object;
-  readonly budgetMs?: number;
+  readonly budgetMs?: number | undefined;
   /** The axis also has this. */
   readonly reachesMs?: number;
   /** Draws a point at each value, with this further encoding. */
@@ -127,15 +127,18 @@ export const OWN_COLOUR = { field: 'colour', type: 'nominal', scale: null };
 export const DOTTED = { type: 'rule', color: COLOUR.text, strokeDash: [2, 3] };
 export const LABEL = { type: 'text', color: COLOUR.text, fontSize: 12 };
 
-/** Counts per second as an area, with a dashed line at `expectedPerS`. */
-export function rateArea(values: readonly { t: number; perS: number }[], x: object, expectedPerS?: number): object[] {
-  const domain = [0, linearTop([...values.map(({ perS }) => perS), expectedPerS ?? 0])];
+type Rates = readonly { t: number; perS: number }[];
+
+/** Counts per second as an area, with the planned ones as a dashed line. */
+export function rateArea(values: Rates, x: object, planned: Rates = []): object[] {
+  const domain = [0, linearTop([...values, ...planned].map(({ perS }) => perS))];
   const axis = { tickCount: 4, labelExpr: "format(datum.value, ',')" };
   const color = COLOUR.accent;
   const mark = { type: 'area', color, fillOpacity: 0.18, line: { color, strokeWidth: 2 } };
+  const dashed = { type: 'line', color: COLOUR.text, strokeWidth: 1.5, strokeDash: [5, 4] };
   return [
     layer(values, mark, { x, y: scaled('perS', domain, axis) }),
-    ...horizontalLine(expectedPerS, { color: COLOUR.text, strokeDash: [5, 4] }),
+    ...(planned.length === 0 ? [] : [layer(planned, dashed, { x, y: numeric('perS') })]),
   ];
 }
 

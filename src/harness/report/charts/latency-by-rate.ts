@@ -1,6 +1,6 @@
 import { formatMs, formatNumber, formatRate, isMeasured, type Knee, type Probe } from '../../results/run/index.ts';
 import { byValue, latencyLines, linearTop, linesLegend, logDomain, logX, scaled } from './axes.ts';
-import { LABEL, layer, numeric, verticalLines } from './axes.ts';
+import { LABEL, layer, limitEntry, numeric, verticalLines } from './axes.ts';
 import type { Chart, WidthName } from './draw.ts';
 
 /** A circle for a rate that met the objective, a cross for one that did not. */
@@ -15,13 +15,13 @@ export function kneeChart({ knee }: { readonly knee?: Knee | undefined }): Chart
       : `the objective is met up to ${formatRate(knee.maxRatePerS)}`;
   return {
     title: 'Latency by request rate',
-    caption: `Each point is one rate that was tried. A cross means that the rate was not held, for the reason in the table. The dotted line is the highest rate that met it.`,
-    legend: linesLegend(['p99', 'p50']),
+    caption: `Each point is one rate that was tried. A cross means that the rate was not held, for the reason in the table. The dotted line is the highest rate that was held.`,
+    legend: [...linesLegend(['p99', 'p50']), ...(knee.limitMs === undefined ? [] : [limitEntry(knee.slo)])],
     description: `Objective ${knee.slo}: ${found}.`,
     height: 220,
     spec: (width) => kneeSpec(knee, width),
     table: {
-      columns: ['Requested', 'Completed', 'p50', 'p99', 'Objective met'],
+      columns: ['Planned', 'Completed', 'p50', 'p99', 'Held'],
       rows: knee.points.map((point) => [
         formatRate(point.ratePerS),
         formatRate(point.achievedPerS),
@@ -50,7 +50,13 @@ function kneeSpec(knee: Knee, width: WidthName): object {
     labelExpr: "format(datum.value, ',') + '/s'",
     labelFlush: true,
   });
-  const lines = latencyLines({ labels: ['p99', 'p50'], values, x, points: { shape: HELD_SHAPE } });
+  const lines = latencyLines({
+    labels: ['p99', 'p50'],
+    values,
+    x,
+    budgetMs: knee.limitMs,
+    points: { shape: HELD_SHAPE },
+  });
   return { layer: knee.maxRatePerS === null ? lines : [...lines, verticalLines('rate', [knee.maxRatePerS])] };
 }
 

@@ -65,7 +65,11 @@ export function probeRateChart(probe: Probe): Chart | undefined {
     height: 150,
     layers: (width) => {
       const values = stretchesOf(seconds, MOST_POINTS[width]).map(({ t, countPerS }) => ({ t, perS: countPerS }));
-      return rateArea(values, timeX(spanS, width), baseline);
+      return rateArea(
+        values,
+        timeX(spanS, width),
+        baseline === undefined ? [] : [0, spanS].map((t) => ({ t, perS: baseline })),
+      );
     },
     table: stretchTable(seconds, ['Synced writes/s'], ({ countPerS }) => [formatCount(countPerS)]),
     description: `Synced writes per second over ${formatSeconds(spanS)}.${left}`,

@@ -6,25 +6,36 @@ import {
   formatNumber,
   formatSeconds,
   isMeasured,
+  percentileOf,
   type Run,
   type SeriesPoint,
 } from '../../results/run/index.ts';
-import { latencyLines, layer, LEAST_MS, linesLegend, logDomain, logY, numeric, rateArea, timeX } from './axes.ts';
+import {
+  latencyLines,
+  layer,
+  LEAST_MS,
+  limitEntry,
+  linesLegend,
+  logDomain,
+  logY,
+  numeric,
+  rateArea,
+  timeX,
+} from './axes.ts';
 import { countsIn } from './distribution.ts';
 import { type Chart, COLOUR, type WidthName } from './draw.ts';
 import {
-  EVENT_MARKS,
+  eventMarks,
   grouped,
   groupedBy,
   LATENCY_LINES,
   MOST_POINTS,
   spanOf,
   TABLE_ROWS,
-  type TimeMark,
   withMarks,
   timeText,
 } from './time.ts';
-import { sum } from '../../results/stats/index.ts';
+import { sum, sumIfKnown } from '../../results/stats/index.ts';
 
 /** One or more seconds of a run. */
 export interface Slice extends SeriesPoint {
@@ -32,6 +43,8 @@ export interface Slice extends SeriesPoint {
   readonly completedPerS: number;
   readonly errorsPerS: number;
   readonly skippedPerS: number;
+  /** Undefined if the load has no schedule. */
+  readonly plannedPerS: number | undefined;
 }
 
 /** Divides a run into at most `most` slices of equal length. */
@@ -60,9 +73,12 @@ function slice(t: number, spanS: number, points: readonly SeriesPoint[]): Slice 
   const completed = sum(points, (point) => sum(Object.values(point.completed)));
   const errors = sum(points, (point) => point.errors);
   const skipped = sum(points, (point) => point.skipped ?? 0);
+  const planned = sumIfKnown(points.map((point) => point.planned));
   return {
     t,
     spanS,
+    planned,
+    plannedPerS: planned && planned / spanS,
     completed: { all: completed },
     errors,
     skipped,
@@ -74,10 +90,10 @@ function slice(t: number, spanS: number, points: readonly SeriesPoint[]): Slice 
   };
 }
 
-/** Completed requests and errors per second, with the requested rate and the events of the run. */
+/** Completed requests and errors per second, with the planned rate and the events of the run. */
 export function throughputChart(run: Run, slices: Slices): Chart | undefined {
   if (run.series.length === 0 || run.total.scheduled === 0) return undefined;
-  const asked = run.profile.ratePerS;
+  const hasPlan = (run.series[0]!.planned ?? run.profile.ratePerS) !== undefined;
   const anyErrors = run.total.errors > 0;
   return withMarks(eventMarks(run), spanOf(run.series), {
     title: 'Throughput over time',
@@ -85,7 +101,7 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
     description: `${formatNumber(run.total.ratePerS)} requests completed per second on average over ${formatSeconds(run.durationS)}.`,
     legend: [
       { label: 'completed', mark: 'area', colour: 'accent' },
-      ...(asked === undefined ? [] : [{ label: 'requested', mark: 'line', colour: 'text', dash: [5, 4] } as const]),
+      ...(hasPlan ? [{ label: 'planned', mark: 'line', colour: 'text', dash: [5, 4] } as const] : []),
       ...(anyErrors ? [{ label: 'errors', mark: 'dot', colour: 'fail' } as const] : []),
     ],
     height: 150,
@@ -96,7 +112,10 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
       const failed = all.flatMap(({ t, errorsPerS }) => (errorsPerS > 0 ? { t, errorsPerS } : []));
       const mark = { type: 'point', color: COLOUR.fail, filled: true, size: 30, shape: 'triangle-up' };
       const errors = anyErrors ? [layer(failed, mark, { x, y: numeric('errorsPerS') })] : [];
-      return [...warmupLayer(all), ...rateArea(completed, x, asked), ...errors];
+      const planned = hasPlan
+        ? all.map(({ t, plannedPerS = run.profile.ratePerS ?? 0 }) => ({ t, perS: plannedPerS }))
+        : [];
+      return [...warmupLayer(all), ...rateArea(completed, x, planned), ...errors];
     },
     table: sliceTable(slices, ['Completed/s', 'Errors/s', 'Skipped/s'], (one) =>
       [one.completedPerS, one.errorsPerS, one.skippedPerS].map(formatNumber),
@@ -104,31 +123,34 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
   });
 }
 
+const RESPONSE = 'total.responseMs.';
+
 /** Median, p99 and maximum of the response time in each second, with the events of the run. */
 export function latencyChart(run: Run, slices: Slices): Chart | undefined {
   if (!run.series.some((point) => isMeasured(point.responseMs))) return undefined;
+  const limit = run.profile.thresholds?.find(
+    ({ metric, comparison }) => metric.startsWith(`${RESPONSE}p`) && comparison.startsWith('<'),
+  );
+  const limitLabel =
+    limit && `limit of ${formatMs(limit.value)} for p${percentileOf(limit.metric.slice(RESPONSE.length))}`;
   return withMarks(eventMarks(run), spanOf(run.series), {
     title: 'Response time over time',
     caption: 'Response time starts when the schedule wanted the request sent. The latency axis is logarithmic.',
     description: `p99 ${formatMs(run.total.responseMs.p99 ?? 0)} over the whole run, max ${formatMs(run.total.responseMs.max ?? 0)}.`,
-    legend: linesLegend(LATENCY_LINES),
-    height: 210,
+    legend: [...linesLegend(LATENCY_LINES), ...(limitLabel ? [limitEntry(limitLabel)] : [])],
+    height: 170,
     layers: (width) => {
       const all = slices(MOST_POINTS[width]);
       const values = all.flatMap(({ t, responseMs }) =>
         isMeasured(responseMs) ? LATENCY_LINES.map((series) => ({ t, series, ms: responseMs[series] })) : [],
       );
       const x = timeX(spanOf(run.series), width);
-      return [...warmupLayer(all), ...latencyLines({ labels: LATENCY_LINES, values, x })];
+      return [...warmupLayer(all), ...latencyLines({ labels: LATENCY_LINES, values, x, budgetMs: limit?.value })];
     },
     table: sliceTable(slices, ['p50', 'p99', 'Max'], ({ responseMs }) =>
       LATENCY_LINES.map((key) => (isMeasured(responseMs) ? formatMs(responseMs[key]) : '–')),
     ),
   });
-}
-
-function eventMarks({ events = [] }: Run): TimeMark[] {
-  return events.map(({ t, kind }) => ({ t, ...EVENT_MARKS[kind] }));
 }
 
 function sliceTable(slices: Slices, columns: readonly string[], cells: (slice: Slice) => string[]): Chart['table'] {

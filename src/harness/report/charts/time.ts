@@ -73,6 +73,11 @@ export interface TimeMark {
   readonly label: string;
 }
 
+/** Slow syncs can be hundreds, and have a chart of their own. */
+export function eventMarks({ events = [] }: { readonly events?: readonly RunEvent[] | undefined }): TimeMark[] {
+  return events.filter(({ kind }) => kind !== 'slow-fsync').map(({ t, kind }) => ({ t, ...EVENT_MARKS[kind] }));
+}
+
 type Layered = Omit<Chart, 'spec'> & { readonly layers: (width: WidthName) => object[] };
 
 /** Adds marks to a chart and its legend. `span` is the length of its x axis. */

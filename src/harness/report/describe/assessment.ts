@@ -73,6 +73,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
   });
   return [
     answer({ ...head, about: joined([place, targetText(first)]), startedAt: first.startedAt }),
+    probe && chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
     whatToDo(actions),
     settingsSection(recommendations, first),
     section(
@@ -85,7 +86,9 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
       reasonList(
         runs.flatMap(({ warnings = [] }) =>
           warnings.flatMap(({ code, text }) =>
-            ['fewer-jobs', 'one-member', 'silent-source'].includes(code) ? ({ verdict: 'warning', text } as const) : [],
+            ['fewer-jobs', 'one-member', 'measured-on', 'silent-source'].includes(code)
+              ? ({ verdict: 'warning', text } as const)
+              : [],
           ),
         ),
       ),
@@ -96,7 +99,6 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
       section(
         'Disk',
         capacityFacts(probe),
-        chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
         chart('disk-fsync', () => fsyncChart(probe.walFsyncMs, budgetOf(probe))),
         folded('More about the disk', probeEvidence(probe)),
       ),
@@ -131,13 +133,13 @@ function syncsText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefi
   return `${joined(sentences, '. ')}.`;
 }
 
-export const LOAD_COLUMNS = ['p50', 'p99', 'Errors', 'Rate', 'WAL fsync p99'];
+export const LOAD_COLUMNS = ['WAL fsync p99', 'p99', 'p50', 'Errors', 'Rate'];
 
 export function loadCells({ total: { responseMs, errors, ratePerS }, server }: Run): string[] {
   return [
-    ...percentiles(responseMs, 'p50', 'p99'),
+    orDash(server.walFsyncMs, 'p99'),
+    ...percentiles(responseMs, 'p99', 'p50'),
     formatCount(errors),
     formatRate(ratePerS),
-    orDash(server.walFsyncMs, 'p99'),
   ];
 }

@@ -1,9 +1,10 @@
 /** Stored runs of a baseline and a candidate. */
+import { SIDES } from '../../results/gate.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, type Cell, list, section, table } from '../blocks.ts';
 import type { ResultOf } from '../result.ts';
 import { changeText, shownMetric } from '../wording/gate.ts';
-import { ifKnown, reasonList } from './parts.ts';
+import { byPercentile, ifKnown, reasonList } from './parts.ts';
 
 const HEADLINE: Readonly<Record<Verdict, string>> = {
   pass: 'The candidate is not worse than the baseline',
@@ -12,12 +13,12 @@ const HEADLINE: Readonly<Record<Verdict, string>> = {
 };
 
 export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
-  const { verdict, figures, reasons, notes = [] } = comparison;
+  const { verdict, figures, reasons, responseMs, notes = [] } = comparison;
   const [largest] = reasons
     .flatMap((reason) => (reason.verdict === 'fail' ? (reason.change ?? []) : []))
     .sort((a, b) => Math.abs(Math.log(b.ratio)) - Math.abs(Math.log(a.ratio)));
   // A fault, such as a wrong answer, comes before any figure.
-  const first = reasons.find((reason) => reason.verdict === 'fail');
+  const first = reasons.find((reason) => reason.verdict === verdict && verdict !== 'pass');
   const cause = first?.change && largest ? `${largest.name} ${changeText(largest.ratio)}.` : first?.text;
   const text = cause === undefined ? `${HEADLINE[verdict]}.` : `${HEADLINE[verdict]}: ${cause}`;
   const rows = figures.map(({ name, path, baseline, candidate, ratio, limit }) => {
@@ -28,6 +29,13 @@ export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
   });
   return [
     answer({ subject: 'Comparison', verdict, text, namesVerdict: true }),
+    responseMs &&
+      byPercentile(
+        'compare-response',
+        'Response time by percentile',
+        '',
+        SIDES.map((side) => ({ label: side, latency: responseMs[side] })),
+      ),
     list([`Baseline: ${comparison.baseline}`, `Candidate: ${comparison.candidate}`, ...notes]),
     table({ columns: ['Figure', 'Baseline', 'Candidate', 'Change', 'Limit'], rows }),
     section('Why', reasonList(reasons)),

@@ -11,7 +11,11 @@ import { runHeadline } from './run-answer.ts';
 export function describeDiskComparison({ verdict, disks, plan }: ResultOf<'disk-comparison'>): Blocks {
   const passed = disks.filter((disk) => disk.verdict === 'pass').length;
   const neighbour = disks[0]?.run.target.neighbour;
-  const text = `The load passed on ${passed} of ${countOf(disks.length, 'disk')}${neighbour === undefined ? '' : `, beside ${neighbour}`}.`;
+  const isUndecided = disks.every((disk) => disk.verdict === 'inconclusive');
+  const outcome = isUndecided
+    ? 'The load could not be judged on any disk'
+    : `The load passed on ${passed} of ${countOf(disks.length, 'disk')}`;
+  const text = `${outcome}${neighbour === undefined ? '' : `, beside ${neighbour}`}.`;
   const rows = disks.map(({ model, verdict: own, run }) => [model, { verdict: own }, ...loadCells(run)]);
   const responses = disks.map(({ model, run }) => ({ label: model, latency: run.total.responseMs }));
   const choice = plan && decision(plan);
@@ -20,7 +24,7 @@ export function describeDiskComparison({ verdict, disks, plan }: ResultOf<'disk-
       subject: 'Disk models compared',
       verdict,
       text,
-      second: choice && { text: choice.text },
+      second: choice && { text: passed === 0 ? `By computation: ${choice.text}` : choice.text },
       figures: choice?.figures ?? [],
       partial: disks.some(({ run }) => run.partial),
     }),

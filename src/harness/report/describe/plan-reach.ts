@@ -5,6 +5,7 @@ import { type TriedLimit, untried } from '../../judge/plan/index.ts';
 import { countOf, formatBytes, formatCount, formatShare } from '../../results/run/index.ts';
 import type { Fact } from '../blocks.ts';
 import { worded, type Wording } from '../wording/wording.ts';
+import { headroomText } from '../wording/load.ts';
 import { joined, roughly } from './parts.ts';
 
 /** The nodes of a profile only stand in for a number that is not known. */
@@ -43,7 +44,10 @@ export function beyondText(plan: Plan): string | undefined {
   const quota = `etcd’s largest quota of ${formatBytes(DEFAULT_THRESHOLDS.quotaMax.value)}`;
   if (beyond === undefined) {
     const text = `Measure your runs first: their size decides whether the database fits ${quota}.`;
-    return plannedSize(plan).order.restsOnSizes && text;
+    const { restsOnSizes, headroom } = plannedSize(plan).order;
+    if (headroom?.isShort)
+      return `Test the new volume first: the run carried ${headroomText(headroom)}, which does not cover this plan.`;
+    return restsOnSizes && text;
   }
   const { figure, most, day } = beyond;
   const [remedy, limit] =
@@ -52,6 +56,11 @@ export function beyondText(plan: Plan): string | undefined {
       : ['Split the cluster', `Kubernetes, which supports ${formatCount(most)} ${figure}`];
   if (day === horizon.from) return `${remedy}: it is too large for ${limit}.`;
   return `${remedy} by ${day.slice(0, 7)}: at ${formatShare(growthPerMonth)} growth a month, it then gets too large for ${limit}.`;
+}
+
+export function testedFact(plan: Plan): Fact {
+  const { headroom } = plannedSize(plan).order;
+  return ['Tested', headroom && `the run carried ${headroomText(headroom)}`];
 }
 
 export function leftOutFact({ leftOut, jobs, jobsFit }: Plan): Fact {
@@ -77,7 +86,7 @@ export function carriesText(plan: Plan): string | undefined {
   const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods of this kind${low === high ? '' : ` (${low} to ${high} nodes)`}`;
   const resource = { sizeBytes: 'size', iops: 'IOPS', mibPerS: 'throughput' }[order.volumeLimit?.resource ?? 'iops'];
   const first = {
-    load: 'with more, this disk and cluster miss the latency objective of the run',
+    load: 'with more, this disk and cluster miss a limit of the run',
     disk: `the ${resource} of this volume`,
     database: 'etcd’s largest quota',
     kubernetes: 'what Kubernetes supports',

@@ -40,7 +40,7 @@ import { decision, diskChoice, disksFact, otherDisks, shownDisks } from './plan-
 import { jobsFact, jobsInFull } from './plan-jobs.ts';
 import { machineFact, needsInFull, volumeCheck } from './plan-order.ts';
 import { settingsFacts, settingsToPaste } from './plan-settings.ts';
-import { carriesText, hasOwnNodes, leftOutFact } from './plan-reach.ts';
+import { carriesText, hasOwnNodes, leftOutFact, testedFact } from './plan-reach.ts';
 import { stepsTable, volumeTable, whatMoneyBuys } from './plan-volume.ts';
 import { sum } from '../../results/stats/index.ts';
 
@@ -52,7 +52,7 @@ export function describePlan(plan: ResultOf<'plan'>, { summary }: ReportOptions)
   const decided = { subject: SUBJECT, isComputed: true, ...decision(plan) };
   const warnings = list(plan.warnings.map((text) => ({ mark: 'warning', text })));
   const [cluster, database] = [['Cluster', clusterInShort(plan)] as const, databaseInShort(plan)];
-  const counted = [...(plan.contents ? contentsFacts(plan.contents) : []), jobsFact(plan)];
+  const counted = [...(plan.contents ? contentsFacts(plan.contents) : []), jobsFact(plan), testedFact(plan)];
   if (summary) {
     const hasRoom = plan.contents === undefined && plan.jobsFit === undefined;
     return [

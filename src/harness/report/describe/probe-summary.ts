@@ -117,7 +117,18 @@ export function probeNotes(probe: Probe): Item[] {
     code.startsWith('fio-') ||
     (rulesOutVerdict ?? isUnsafe ?? false);
   const worded = checksOf(probe).filter((check) => check.verdict !== 'pass' && !hasRow(check));
+  // The headline has the reason of the first check.
+  const excused = checksOf(probe)
+    .slice(1)
+    .filter(
+      ({ verdict, because, measured = 0, needed = Infinity, unit }) =>
+        verdict === 'inconclusive' && unit === 'ms' && measured >= needed && because !== checksOf(probe)[0].because,
+    );
   return [
+    ...excused.map(({ id, because }): Item => ({
+      mark: 'inconclusive',
+      text: `${capitalized(checkNames(id).name)} is over its limit, but inconclusive: ${because}.`,
+    })),
     ...worded.map(({ verdict, text }): Item => ({ mark: verdict, text: `${text}.` })),
     ...[recipeView(probe).headline, neighbourText(probe)].flatMap((text) => (text === undefined ? [] : { text })),
     ...(cause === undefined ? [] : [{ text: `Cause: ${cause}.` }]),

@@ -1,7 +1,8 @@
 /** The verdict of a run in words. */
 import { isMiss, loadReasons, loadVerdict } from '../../judge/index.ts';
+import { headroomSentence } from '../wording/load.ts';
 import { NOTHING_MEASURED, withNext } from '../wording/run/reasons.ts';
-import { clusterText, figureAt, formatBytes, formatMs, isMeasured } from '../../results/run/index.ts';
+import { clusterText, figureAt, formatBytes, formatMs, formatSeconds, percentileOf } from '../../results/run/index.ts';
 import type { Reason, Run, RunCause } from '../../results/run/index.ts';
 import { type CheckRow, type Item, MARKS } from '../blocks.ts';
 import { joined, shareOf, shareOfCheck } from './parts.ts';
@@ -51,7 +52,10 @@ export function loadLine(run: Run): string {
 
 export function runHeadline(run: Run): string {
   const { verdict, reasons = [], cause, total } = run;
-  const opening = conditionsText(run);
+  const interrupted = run.isInterrupted && `Interrupted after ${formatSeconds(Math.round(run.durationS))}.`;
+  const first = interrupted || headroomSentence(run);
+  const opening = conditionsText(run) + (first ? `${first} ` : '');
+  if (interrupted && verdict !== 'fail') return `${opening}The report covers what was measured until then.`;
   const isCurrent = reasons[0]?.verdict === verdict;
   if (isCurrent && total.scheduled > 0 && verdict === 'pass') return opening + handledText(run);
   if (isCurrent && isExplained(reasons, cause)) return opening + missedText(run, cause);
@@ -114,10 +118,15 @@ function handledText(run: Run): string {
 
 /** The figure that decides about a load, with its limit. */
 function responseText(run: Run): string {
-  const { responseMs } = run.total;
-  if (!isMeasured(responseMs)) return 'no request was measured';
-  const limitMs = responseLimitMs(run);
-  return `99% of requests took under ${formatMs(responseMs.p99)}${limitMs === undefined ? '' : `; the limit is ${formatMs(limitMs)}`}`;
+  const limit = run.profile.thresholds?.find(
+    ({ metric, comparison }) => metric.startsWith('total.responseMs.p') && comparison.startsWith('<'),
+  );
+  const metric = responseLimitMs(run) === undefined && limit ? limit.metric : 'total.responseMs.p99';
+  const measuredMs = figureAt(run, metric);
+  if (measuredMs === undefined) return 'no request was measured';
+  const limitMs = responseLimitMs(run) ?? limit?.value;
+  const share = percentileOf(metric.slice('total.responseMs.'.length));
+  return `${share}% of requests took under ${formatMs(measuredMs)}${limitMs === undefined ? '' : `; the limit is ${formatMs(limitMs)}`}`;
 }
 
 export function responseLimitMs({ profile }: Run): number | undefined {

@@ -11,14 +11,32 @@ import {
   type Latency,
   type OperationStats,
   type Run,
+  type RunEvent,
 } from '../../results/run/index.ts';
-import { type Blocks, chart, detail, type Fact, facts, folded, inShort, table } from '../blocks.ts';
+import { type Blocks, chart, detail, type Fact, facts, folded, inShort, section, table } from '../blocks.ts';
 import { kneeChart } from '../charts/latency-by-rate.ts';
 import { heatMapChart, latencyChart, slicesOf, throughputChart } from '../charts/run-over-time.ts';
+import { walFsyncChart } from '../charts/run-syncs.ts';
 import { EVENT_MARKS, timeText } from '../charts/time.ts';
 import { byPercentile, ifKnown, orDash, percentiles } from './parts.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { snapshotTable } from './snapshot.ts';
+
+/** They show the answer. A search begins with its curve. */
+export function mainCharts(run: Run): Blocks {
+  const slices = slicesOf(run);
+  return (
+    run.total.scheduled > 0 && [
+      section('Headroom', run.knee && chart('knee', () => kneeChart(run))),
+      section(
+        'Over time',
+        chart('throughput', () => throughputChart(run, slices)),
+        chart('latency', () => latencyChart(run, slices)),
+        chart('wal-fsync', () => walFsyncChart(run)),
+      ),
+    ]
+  );
+}
 
 export function runEvidence(run: Run): Blocks {
   const errors = Object.entries(run.total.errorsByCode ?? {}).map(([code, count]) => [code, formatCount(count)]);
@@ -27,7 +45,8 @@ export function runEvidence(run: Run): Blocks {
       operationsTable(run),
       detail(table({ title: 'Errors by code', columns: ['Code', 'Requests'], rows: errors }), phasesTable(run)),
       loadCharts(run),
-      detail(stallsTable(run), eventsTable(run)),
+      detail(eventCounts(run)),
+      folded('Worst stalls and all events', [stallsTable(run), eventsTable(run)]),
     ],
     snapshotTable({ Result: run.target.snapshot }),
     run.disk && folded('Disk probe', probeEvidence(run.disk)),
@@ -36,7 +55,6 @@ export function runEvidence(run: Run): Blocks {
 }
 
 function loadCharts(run: Run): Blocks {
-  const slices = slicesOf(run);
   const caption =
     'Response time starts when the schedule wanted the request sent. Service time starts when it was sent. The gap between them is the time that requests waited to be sent.';
   return [
@@ -44,10 +62,7 @@ function loadCharts(run: Run): Blocks {
       { label: 'response time', latency: run.total.responseMs },
       { label: 'service time', latency: run.total.serviceMs },
     ]),
-    chart('throughput', () => throughputChart(run, slices)),
-    chart('latency', () => latencyChart(run, slices)),
-    chart('heat-map', () => heatMapChart(run, slices)),
-    chart('knee', () => kneeChart(run)),
+    chart('heat-map', () => heatMapChart(run, slicesOf(run))),
   ];
 }
 
@@ -82,7 +97,7 @@ function phasesTable({ phases = [] }: Run): Blocks {
     formatSeconds(startS),
     formatSeconds(durationS),
   ]);
-  const columns = ['Phase', 'p50', 'p99', 'Errors', 'Requested', 'Completed', 'Start', 'Duration'];
+  const columns = ['Phase', 'p50', 'p99', 'Errors', 'Planned', 'Completed', 'Start', 'Duration'];
   return table({ title: 'By phase', columns, rows });
 }
 
@@ -94,6 +109,26 @@ function stallsTable({ stalls = [] }: Run): Blocks {
     .slice(0, MOST_STALLS)
     .map(({ atS, at, durationMs }) => [timeText(atS), at.slice(0, 19).replace('T', ' '), formatMs(durationMs)]);
   return table({ title: 'Worst stalls', columns: ['Time', 'UTC', 'Response time'], rows });
+}
+
+function eventCounts({ events = [] }: Run): Blocks {
+  const groups = new Map<string, RunEvent[]>();
+  for (const event of events) {
+    const key = `${event.kind} ${event.member}`;
+    groups.set(key, [...(groups.get(key) ?? []), event]);
+  }
+  const rows = [...groups.values()].map((group) => {
+    const { kind, member = '–', t } = group[0]!;
+    const longestMs = Math.max(0, ...group.map(({ durationMs = 0 }) => durationMs));
+    return [
+      `${EVENT_MARKS[kind].letter} ${EVENT_MARKS[kind].label}`,
+      member,
+      formatCount(group.length),
+      timeText(t),
+      longestMs === 0 ? '–' : formatMs(longestMs),
+    ];
+  });
+  return table({ title: 'Events', columns: ['Event', 'Member', 'Count', 'First', 'Longest'], rows });
 }
 
 const MOST_EVENTS = 100;
@@ -109,7 +144,7 @@ function eventsTable({ events = [] }: Run): Blocks {
       text,
     ]);
   const title =
-    events.length > MOST_EVENTS ? `The first ${MOST_EVENTS} of ${countOf(events.length, 'event')}` : 'Events';
+    events.length > MOST_EVENTS ? `The first ${MOST_EVENTS} of ${countOf(events.length, 'event')}` : 'Each event';
   return table({ title, columns: ['Time', 'Event', 'Member', 'Duration', 'Details'], words: true, rows });
 }
 

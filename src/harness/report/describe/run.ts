@@ -1,5 +1,6 @@
 /** One run: the verdict, what to do, why, and the measurements behind it. */
 import { isAside } from '../../judge/index.ts';
+import { fellBehind } from '../../judge/run/schedule.ts';
 import { causeText } from '../wording/run/findings.ts';
 import { harmlessAdvice } from '../wording/run/result.ts';
 import {
@@ -38,7 +39,7 @@ import { coverageText, leftOutText, paceText } from './pace.ts';
 import { ifKnown, joined, machineText, orDash, runAgain, speedText } from './parts.ts';
 import { budgetOf } from './probe-answer.ts';
 import { conditionsText, isExplained, limitRows, runHeadline } from './run-answer.ts';
-import { runEvidence } from './run-evidence.ts';
+import { mainCharts, runEvidence } from './run-evidence.ts';
 import { settingsInShort, settingsSection } from './settings.ts';
 
 export function describeRun(run: Run, { summary }: ReportOptions = {}, subject = run.profile.name): Blocks {
@@ -64,7 +65,7 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
     figures: figuresOf(run),
     checks,
     settings: flat(settingsInShort(recommendations, run)),
-    notes: [...notes, ...warnings.map(({ text }): Item => ({ mark: 'warning', text }))],
+    notes: [...behindNotes(run), ...notes, ...warnings.map(({ text }): Item => ({ mark: 'warning', text }))],
   };
   if (summary) {
     const advice = asides.map(({ mark, title = '' }): Item => ({ mark, text: title }));
@@ -86,6 +87,7 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
   }
   return [
     answer(head),
+    mainCharts(run),
     paragraph(joined([paceText(run), coverageText(run)], ' ')),
     cause &&
       section(
@@ -130,23 +132,39 @@ function figuresOf(run: Run): Figure[] {
       figures.push({ label: 'Response p99', value: orDash(responseMs, 'p99'), note });
     }
     const share = formatShare(completed / scheduled);
-    const requested = run.profile.ratePerS;
+    const requested = run.schedule?.plannedPerS ?? run.profile.ratePerS;
     if (!isChecked('total.ratePerS'))
       figures.push({
         label: 'Throughput',
         value: formatRate(ratePerS),
-        note: requested === undefined ? `${share} completed` : `${share} of ${formatRate(requested)} requested`,
+        note: requested === undefined ? `${share} completed` : `${formatRate(requested)} planned`,
       });
   }
   if (run.knee !== undefined) figures.push(kneeFigure(run.knee));
   return figures;
 }
 
+function behindNotes(run: Run): Item[] {
+  if (!fellBehind(run)) return [];
+  const { plannedS, plannedPerS, tookS } = run.schedule!;
+  const planned = `${formatRate(plannedPerS)} for ${formatSeconds(plannedS)}`;
+  return [
+    {
+      mark: 'warning',
+      text: `The load fell behind: it reached ${formatRate(run.total.ratePerS)} and took ${formatSeconds(tookS)}, where ${planned} were planned.`,
+    },
+  ];
+}
+
 /** The highest rate that met the objective, and the lowest that did not. */
-function kneeFigure({ slo, maxRatePerS, intervalPerS }: Knee): Figure {
+function kneeFigure({ slo, maxRatePerS, intervalPerS, headroom }: Knee): Figure {
   const value = maxRatePerS === null ? 'not found' : formatRate(maxRatePerS);
-  const beyond = intervalPerS === null ? '' : `, not at ${formatRate(intervalPerS[1])}`;
-  return { label: 'Knee', value, note: `${maxRatePerS === null ? slo : `meets ${slo}`}${beyond}` };
+  const beyond = intervalPerS === null || headroom?.isLowerBound ? '' : `, not at ${formatRate(intervalPerS[1])}`;
+  return {
+    label: headroom?.isLowerBound ? 'Knee, at least' : 'Knee',
+    value,
+    note: `${maxRatePerS === null ? slo : `meets ${slo}`}${beyond}`,
+  };
 }
 
 function circumstances(run: Run): Fact[] {

@@ -6,7 +6,8 @@ import { comparedFigures } from '../../judge/gate/run-figures.ts';
 import type { Comparison, Reason } from '../../results/gate.ts';
 import { countOf, formatBytes, formatCount, formatMs, formatSeconds, formatShare } from '../../results/run/figures.ts';
 import { clusterText, formatInstant, targetText, wrongAnswers } from '../../results/run/index.ts';
-import type { Run, Snapshot, StatedCluster } from '../../results/run/index.ts';
+import { combineLatencies } from '../../results/histogram.ts';
+import type { Latency, Run, Snapshot, StatedCluster } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import { FORMATS, ratioText } from './gate.ts';
 import { wordedReason } from './run/reasons.ts';
@@ -37,6 +38,7 @@ function comparison(compared: ComparedRuns<AnyReason, AnyNote>, baseline: string
     baseline,
     candidate: runText(candidates[0]!),
     figures: comparedFigures(baselines, candidates),
+    responseMs: { baseline: responseOf(baselines), candidate: responseOf(candidates) },
     reasons: reasons.map((one) => ({
       verdict: one.verdict,
       text: worded(WORDS, one, undefined),
@@ -44,6 +46,10 @@ function comparison(compared: ComparedRuns<AnyReason, AnyNote>, baseline: string
     })),
     notes: notes.map((note) => worded(WORDS, note, undefined)),
   };
+}
+
+function responseOf(runs: readonly Run[]): Latency {
+  return combineLatencies(runs.map(({ total }) => total.responseMs).filter(({ hdr }) => hdr !== null));
 }
 
 function runText(run: Run): string {
@@ -82,8 +88,8 @@ const WORDS: Wording<AnyReason | AnyNote, string> = {
     return `${formatShare(measured)} of the requests failed in a run of the candidate; of the baseline, ${before}.`;
   },
   'lost-measurement': ({ metric }) => `A run of the candidate lacks a measurement that the baseline has: ${metric}.`,
-  'missed-check': ({ verdict, worst: reason, baseline, candidate }) =>
-    `${verdict === 'pass' ? 'As in the baseline: ' : ''}${wordedReason(reason, reason.run).text} Runs that did not pass this check: candidate ${candidate.join(' of ')}, baseline ${baseline.join(' of ')}.`,
+  'missed-check': ({ verdict, worst: reason, baseline, candidate, wasMs }) =>
+    `${verdict === 'pass' ? 'As in the baseline: ' : ''}${wordedReason(reason, reason.run).text}${wasMs === undefined ? '' : ` The baseline had ${formatMs(wasMs)}.`} Runs that did not pass this check: candidate ${candidate.join(' of ')}, baseline ${baseline.join(' of ')}.`,
 
   'one-pair': () =>
     'One pair of runs cannot show whether a difference is noise. Name at least five pairs, or use etcdmark gate.',

@@ -1,3 +1,5 @@
+import type { Latency } from './latency.ts';
+import { percentileMs, percentileOf } from './percentile.ts';
 import type { MeasuredRun } from './run.ts';
 
 /** The part of a Run that exists while it is still being measured. */
@@ -22,7 +24,16 @@ export function figureAt(run: Figures, path: string): number | undefined {
   const ofMembers = members.map((member) => walk(member, names.slice(1))).filter((one) => typeof one === 'number');
   if (ofMembers.length > 0) return Math.max(...ofMembers);
   const value = walk(run, names);
-  return typeof value === 'number' ? value : undefined;
+  return typeof value === 'number' ? value : otherPercentile(run, path);
+}
+
+/** A Run stores only the usual percentiles. The others come from its histograms. */
+function otherPercentile(run: Figures, path: string): number | undefined {
+  const [, distribution, name = ''] = /^(.+Ms)\.(p[\d.]+)$/.exec(path) ?? [];
+  const percentile = percentileOf(name);
+  if (distribution === undefined || percentile === undefined) return undefined;
+  const latency = walk(run, namesOf(run, distribution)) as Latency | undefined;
+  return latency && percentileMs(latency, percentile);
 }
 
 /** In `operations.update example.com/widgets.errors` the class is one name. */

@@ -135,6 +135,8 @@ const SeriesPointSchema = storedObject({
   completed: z.record(z.string(), count),
   errors: count,
   skipped: count.optional(),
+  /** Requests that were due in this time, if every answer had come at once. */
+  planned: count.optional(),
   responseMs: LatencySchema,
   serviceMs: LatencySchema.optional(),
   /** The totals do not include this second. */
@@ -301,6 +303,18 @@ export type GeneratorStats = z.infer<typeof GeneratorStatsSchema>;
 /** The highest rate that met the service-level objective, and the Universal Scalability Law fitted to all rates tried. */
 export const KneeSchema = storedObject({
   slo: z.string(),
+  limitMs: duration.optional(),
+  /** Releases up to 1.1.0 did not store it. */
+  headroom: storedObject({
+    /** The highest rate that held, as a multiple of the run's load. 0 if none did. */
+    factor: z.number().nonnegative(),
+    /** The lowest that did not. */
+    missedFactor: z.number().positive().optional(),
+    /** Why that missed: the `cause` of a run, or `machine` for the machine of the test. `none` if every rate held. */
+    limit: z.string(),
+    /** The generator or the machine of the test ended the search, so the target may carry more. */
+    isLowerBound: z.boolean(),
+  }).optional(),
   maxRatePerS: z.number().nonnegative().nullable(),
   intervalPerS: z.tuple([z.number().nonnegative(), z.number().nonnegative()]).nullable(),
   points: z.array(
@@ -323,6 +337,7 @@ export const KneeSchema = storedObject({
   }).optional(),
 });
 export type Knee = z.infer<typeof KneeSchema>;
+export type Headroom = NonNullable<Knee['headroom']>;
 
 /** The measured peer round trip and its origin. Advice on timeouts needs it. */
 const PeerRttSchema = storedObject({
@@ -394,6 +409,10 @@ const FactsSchema = storedObject({
   plannedQuotaBytes: z.number().positive().optional(),
   expectedDbBytes: z.number().nonnegative().optional(),
   objects: LoadObjectsSchema.optional(),
+  /** Only the profile's thresholds and the audit decide. */
+  onlyThresholds: z.boolean().optional(),
+  /** In an assessment: those of the earlier loads on this disk. */
+  earlierCommitsMs: z.array(LatencySchema).optional(),
   /** The database that the quota must hold at the end of a plan. */
   horizon: storedObject({ months: count, growthPerMonth: z.number(), dbBytes: z.number().nonnegative() }).optional(),
 });
@@ -410,6 +429,8 @@ export const RunSchema = storedObject({
   startedAt: z.iso.datetime(),
   durationS: seconds,
   partial: z.boolean(),
+  /** By Ctrl-C or a signal. */
+  isInterrupted: z.boolean().optional(),
   verdict: VerdictSchema,
   ...ANSWER,
   /** The decisive ones first. Early releases did not store them. */
@@ -424,6 +445,8 @@ export const RunSchema = storedObject({
   cluster: StatedClusterSchema.optional(),
   profile: ProfileInfoSchema,
   ...PaceSchema.shape,
+  /** The measured phases if every answer had come at once, and how long they took. Absent if the load has no rate, or was cut short. */
+  schedule: storedObject({ plannedS: seconds, plannedPerS: z.number().nonnegative(), tookS: seconds }).optional(),
   operations: OperationsSchema,
   total: OperationStatsSchema,
   watch: WatchStatsSchema,

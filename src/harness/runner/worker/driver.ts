@@ -194,6 +194,7 @@ export class Driver {
           this.finish(active);
         } else {
           this.resting++;
+          active.plannedMs = Math.max(active.plannedMs, active.startMs + step.afterMs);
           this.waiting.push(Math.max(intendedMs, active.startMs + step.afterMs), active);
         }
         break;
@@ -212,6 +213,7 @@ export class Driver {
     this.firstClass[active.source] ??= call.class;
     const sentMs = this.sendTimeMs();
     recorder.sent(readyMs, sentMs);
+    recorder.planned(active.plannedMs);
     if (call.method === 'leaseRevoke') ledger.revoking(call.request.id ?? 0n);
     active.sent(call, intendedMs, sentMs, revisions.highest);
     if (call.method === 'watch') openAndCloseWatch(this.options, call.request, active.connection, active);
@@ -288,6 +290,7 @@ export class Driver {
     const { recorder, sourceNames, clock } = this.options;
     const name = this.firstClass[source] ?? sourceNames[source]!;
     recorder.skipped(name, intendedMs, clock.nowMs());
+    recorder.planned(intendedMs);
   }
 
   private finish(active: ActiveOperation, nowMs = this.options.clock.nowMs()): void {
@@ -331,6 +334,8 @@ class ActiveOperation implements LoadCaller {
   source = 0;
   /** When the operation should have started. */
   startMs = 0.5;
+  /** When its next request would be due if every answer had come at once. */
+  plannedMs = 0.5;
   connection = 0;
   /** The closed loop's client that runs it; undefined in an open loop. */
   client: LoopClient | undefined = undefined;
@@ -350,6 +355,7 @@ class ActiveOperation implements LoadCaller {
     this.script = script;
     this.source = source;
     this.startMs = startMs;
+    this.plannedMs = startMs;
     this.connection = connection;
     this.client = client;
   }

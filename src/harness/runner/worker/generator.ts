@@ -78,6 +78,8 @@ export interface LoadReport {
   readonly errorTexts: Readonly<Record<string, string>>;
   /** One per phase. A warm-up is the first phase. */
   readonly scheduleLag: readonly SparseCounts[];
+  /** The requests that were due if every answer had come at once, and when the last was. Releases up to 1.1.0 do not send it. */
+  readonly planned?: { readonly bySecond: readonly number[]; readonly endMs: number };
   readonly loopDelay: SparseCounts;
   readonly ledger: LedgerReport;
   readonly regressions: number;

@@ -164,6 +164,7 @@ class LoadTask {
       classes,
       errorTexts: this.recorder?.errorTexts ?? {},
       scheduleLag: this.recorder?.scheduleLag() ?? [],
+      planned: { bySecond: this.recorder?.plannedBySecond ?? [], endMs: this.recorder?.plannedEndMs ?? 0 },
       loopDelay: this.pacer?.loopDelay() ?? new Uint32Array(0),
       ledger: (isInterim ? newLedger() : this.context.ledger).report(),
       regressions: this.revisions.regressions,

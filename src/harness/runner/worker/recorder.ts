@@ -59,6 +59,10 @@ export class Recorder {
   private readonly secondResponse = newCounts();
   private readonly secondService = newCounts();
   private secondTouched = false;
+  /** For each second, the requests that were due in it if every answer had come at once. */
+  readonly plannedBySecond: number[] = [];
+  /** When the last of them was due, counted from the start. */
+  plannedEndMs = 0.5;
   /** The first error message of each code. */
   readonly errorTexts: Record<string, string> = {};
 
@@ -112,6 +116,14 @@ export class Recorder {
   /** Records how late the generator sent a request that was ready at `readyMs`. */
   sent(readyMs: number, sentMs: number): void {
     this.lag[this.phaseOf(readyMs)]![bucketOf(sentMs - readyMs)]!++;
+  }
+
+  planned(plannedMs: number): void {
+    const atMs = Math.max(0, plannedMs - this.startMs);
+    const second = Math.floor(atMs / 1_000);
+    while (this.plannedBySecond.length <= second) this.plannedBySecond.push(0);
+    this.plannedBySecond[second]!++;
+    if (atMs > this.plannedEndMs) this.plannedEndMs = atMs;
   }
 
   classes(): ClassRecord[] {

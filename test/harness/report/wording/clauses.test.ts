@@ -16,7 +16,7 @@ it.each([
 });
 
 it('says why a rate was not held', () => {
-  expect(missText({ id: 'slow', quantile: 'p99', needed: 50 })).toBe('p99 must be below 50 ms');
-  expect(missText({ id: 'unsent', measured: 0.89 })).toBe('only 89% of the requests were sent');
-  expect(missText({ id: 'errors', measured: 1 })).toBe('1 request failed');
+  const reason = { metric: 'total.errors', verdict: 'fail', text: 'One request failed.' } as const;
+  expect(missText({ reason, limit: 'generator', isLowerBound: true })).toBe('the load generator was at its limit');
+  expect(missText({ reason, limit: 'etcd', isLowerBound: false })).toBe('one request failed');
 });

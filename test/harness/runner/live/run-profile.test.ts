@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { UsageError } from '../../../../src/common/base/errors.ts';
 import { loadProfile, warmUp, type RunParts, type RunProfileOptions } from '../../../../src/harness/runner/index.ts';
 import { Generators } from '../../../../src/harness/runner/generators.ts';
+import { environmentOf } from '../../../../src/harness/host/environment.ts';
 import { runTrial } from '../../../../src/harness/runner/knee.ts';
 import { runProfile } from '../../../../src/harness/runner/run-profile.ts';
 import { compactHistory } from '../../../../src/harness/runner/safety.ts';
@@ -167,7 +168,16 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
   });
 
   describe('a trial of the search for the highest rate', () => {
-    const trial = { seed: 7, client: 'lean', clock, rateScale: 1, durationS: 1.5 } as const;
+    const trial = {
+      seed: 7,
+      client: 'lean',
+      clock,
+      rateScale: 1,
+      durationS: 1.5,
+      command: 'etcdmark run',
+      environment: environmentOf('1.0.0', {}),
+      facts: {},
+    } as const;
 
     it('frees what it wrote, so that the next one has the same space', async () => {
       const { header } = await control.put({ key: '/before', value: new Uint8Array([1]) });

@@ -80,6 +80,7 @@ export function drive(profile: Profile, time: ManualTime, client: LoadClient, mo
   return {
     driver,
     ledger,
+    recorder,
     revisions,
     seconds,
     isDone: () => done,

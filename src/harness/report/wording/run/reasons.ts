@@ -18,7 +18,7 @@ import {
   type Reason,
   type Threshold,
 } from '../../../results/run/index.ts';
-import { capitalized, wrongAnswers } from '../../../results/run/index.ts';
+import { capitalized, percentileOf, wrongAnswers } from '../../../results/run/index.ts';
 import { checkNames, checkRow, MORE_CPUS, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
 import { shortageWords, unsafeWords, wordedCheck } from '../disk-checks.ts';
 import { worded, type Wording } from '../wording.ts';
@@ -117,7 +117,7 @@ function limitRow(
   { metric, comparison, value, unit }: Threshold,
   measured: number | undefined,
 ): NonNullable<Reason['row']> {
-  const inUnit = unit ?? (/Ms\.[a-zA-Z0-9]+$/.test(metric) ? 'ms' : undefined);
+  const inUnit = unit ?? (/Ms\.[\w.]+$/.test(metric) ? 'ms' : undefined);
   const format = (figure: number): string =>
     metric.endsWith('Share') ? formatShare(figure) : formatQuantity(figure, inUnit);
   return {
@@ -129,11 +129,16 @@ function limitRow(
 
 /** The name of a figure for people, or its path if it has none. */
 export function metricName(path: string): string {
-  const figure = Object.keys(FIGURE_NAMES).find((each) => path.endsWith(`.${each}`));
-  if (figure === undefined) return path;
-  const scope = path.slice(0, -figure.length - 1);
-  if (scope === 'total') return FIGURE_NAMES[figure]!;
-  return scope.startsWith('operations.') ? `${FIGURE_NAMES[figure]!} of ${scope.slice('operations.'.length)}` : path;
+  const [, scope, figure = ''] = /^(total|operations\..+?)\.(\w+Ms\.[\w.]+|\w+)$/.exec(path) ?? [];
+  const name = FIGURE_NAMES[figure] ?? percentileName(figure);
+  if (scope === undefined || name === undefined) return path;
+  return scope === 'total' ? name : `${name} of ${scope.slice('operations.'.length)}`;
+}
+
+function percentileName(figure: string): string | undefined {
+  const [, kind, name = ''] = /^(response|service)Ms\.(.+)$/.exec(figure) ?? [];
+  const percentile = percentileOf(name);
+  return percentile === undefined ? undefined : `${capitalized(kind!)} time p${percentile}`;
 }
 
 const FIGURE_NAMES: Readonly<Record<string, string>> = {
@@ -147,11 +152,7 @@ const FIGURE_NAMES: Readonly<Record<string, string>> = {
 };
 
 function timeNames(kind: string): Record<string, string> {
-  const names = { p50: 'p50', p90: 'p90', p99: 'p99', p999: 'p99.9' };
   return {
-    ...Object.fromEntries(
-      Object.entries(names).map(([key, name]) => [`${kind}Ms.${key}`, `${capitalized(kind)} time ${name}`]),
-    ),
     [`${kind}Ms.max`]: `Longest ${kind} time`,
     [`${kind}Ms.stdDev`]: `Standard deviation of the ${kind} time`,
   };

@@ -4,7 +4,7 @@ import { decidingReason } from '../../../judge/assessment.ts';
 import { diskFigure } from '../../../judge/evidence.ts';
 import { BOTTLENECKS, judgeFindings } from '../../../judge/findings.ts';
 import { explainMiss } from '../../../judge/run/cause.ts';
-import { isMiss, judgeRun } from '../../../judge/run/reasons.ts';
+import { byThresholds, isMiss, judgeRun } from '../../../judge/run/reasons.ts';
 import { RAISED_ONLY } from '../../../judge/settings.ts';
 import { formatMs, fullVolumeText } from '../../../results/run/index.ts';
 import type {
@@ -24,8 +24,16 @@ import { wordedFinding } from './findings.ts';
 import { NOTHING_MEASURED, wordedReason } from './reasons.ts';
 
 export function runResult(measured: MeasuredRun): Run {
-  const reasons = judgeRun(measured).map((ruling) => wordedReason(ruling, measured));
-  const run = advised({ ...measured, verdict: reasons[0]!.verdict, reasons, findings: [], recommendations: [] });
+  const { deciding, notes } = measured.facts?.onlyThresholds
+    ? byThresholds(measured)
+    : { deciding: judgeRun(measured), notes: [] };
+  const reasons = deciding.map((ruling) => wordedReason(ruling, measured));
+  const remarks = notes.map((ruling) => ({
+    code: 'not-judged',
+    text: `Not judged: ${wordedReason(ruling, measured).text}`,
+  }));
+  const noted = remarks.length === 0 ? measured : { ...measured, warnings: [...(measured.warnings ?? []), ...remarks] };
+  const run = advised({ ...noted, verdict: reasons[0]!.verdict, reasons, findings: [], recommendations: [] });
   return { ...run, ...definedOf({ phases: run.phases?.map((phase) => withBottleneck(phase, run)) }) };
 }
 

@@ -1,0 +1,45 @@
+/** A limit for the response time, as `--slo` takes it. */
+import { UsageError } from '../../common/base/errors.ts';
+import { DURATION_MS, parseQuantity } from '../../common/base/units.ts';
+import { percentileOf } from '../results/run/index.ts';
+import type { Profile } from '../workload/index.ts';
+
+export interface Slo {
+  readonly text: string;
+  /** As thresholds name it: `p95`, `p999`. */
+  readonly quantile: string;
+  readonly limitMs: number;
+}
+
+const RESPONSE = 'total.responseMs.';
+
+/** Takes `p95<50ms`, and k6's `p(95)<50ms`. Throws UsageError. */
+export function parseSlo(text: string): Slo {
+  const [, digits = '', limit = ''] = /^p\(?([\d.,]+)\)?\s*<(.*)$/i.exec(text.trim()) ?? [];
+  const percentile = percentileOf(`p${digits.replace(',', '.')}`);
+  const limitMs = parseQuantity(limit, DURATION_MS, '--slo');
+  if (percentile === undefined || limitMs === undefined) {
+    throw new UsageError(
+      `--slo: '${text}' is not an objective: write a percentile, < and a duration, such as p99<50ms`,
+    );
+  }
+  return { text: text.trim(), quantile: percentile === 99.9 ? 'p999' : `p${percentile}`, limitMs };
+}
+
+/** The profile with this objective in place of its own limit for the same percentile. */
+export function withObjective(profile: Profile, { text, quantile, limitMs }: Slo): Profile {
+  const metric = RESPONSE + quantile;
+  const others = profile.thresholds.filter((threshold) => threshold.metric !== metric);
+  const objective = { metric, comparison: '<', value: limitMs, unit: 'ms', source: `--slo ${text}` } as const;
+  return { ...profile, thresholds: [objective, ...others] };
+}
+
+/** The first limit that a profile has for a percentile of all its requests. */
+export function objectiveOf({ thresholds }: Profile): Slo | undefined {
+  const own = thresholds.find(
+    ({ metric, comparison }) => metric.startsWith(`${RESPONSE}p`) && comparison.startsWith('<'),
+  );
+  if (own === undefined) return undefined;
+  const quantile = own.metric.slice(RESPONSE.length);
+  return { text: `p${percentileOf(quantile)}<${own.value}ms`, quantile, limitMs: own.value };
+}

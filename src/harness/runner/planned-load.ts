@@ -1,0 +1,23 @@
+/** The load that the generators would have sent if every answer had come at once. */
+import { endOf, type Span } from '../results/merged-series.ts';
+import { sum } from '../results/stats/index.ts';
+import { measuredMs, type Profile } from '../workload/index.ts';
+import type { LoadReport } from './worker/generator.ts';
+
+interface PlannedLoad {
+  /** After the warm-up. An operation that starts in the last phase can have requests after it. */
+  readonly durationS: number;
+  readonly requestsIn: (span: Span) => number;
+}
+
+/** Undefined if some clients send as fast as they are answered, or a generator is of an earlier release. */
+export function plannedLoad(loads: readonly LoadReport[], profile: Profile): PlannedLoad | undefined {
+  const plans = loads.flatMap(({ planned }) => planned ?? []);
+  const isUnpaced = profile.sources.some(({ arrivals }) => arrivals.kind === 'closed' && arrivals.rate === undefined);
+  if (isUnpaced || plans.length < loads.length) return undefined;
+  const lastMs = Math.max(...plans.map(({ endMs }) => endMs - profile.warmup));
+  return {
+    durationS: Math.max(measuredMs(profile), lastMs) / 1_000,
+    requestsIn: (span) => sum(plans, ({ bySecond }) => sum(bySecond.slice(span.t, endOf(span)))),
+  };
+}

@@ -1,0 +1,52 @@
+/** --junit and --markdown. */
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, it } from 'vitest';
+import { COMMANDS } from '../../../src/harness/cli/program.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { serializeProbe, serializeRun } from '../../../src/harness/results/run/index.ts';
+import { runCli } from '../../support/cli.ts';
+import { buildProbe } from '../../support/run-builder.ts';
+import { fileSaver } from '../capacity/planned.ts';
+import { member, RUN } from '../judge/gate/runs.ts';
+
+const save = fileSaver();
+
+it('are options of every command that has a verdict', () => {
+  const all = COMMANDS.flatMap((command) => command.subcommands ?? command);
+  const names = all.filter(({ options }) => 'junit' in options && 'markdown' in options).map(({ name }) => name);
+  expect(names.sort().join()).toBe('assess,backup,compare,diagnose,fleet probe,gate,plan,probe,report,run');
+});
+
+it.each([
+  ['a good plan', () => ['plan', '--nodes=5', '--disk=gp3'], false],
+  ['a bad plan', () => ['plan', '--nodes=5', '--disk=hdd'], true],
+  [
+    'a slow probe',
+    () => ['report', save('probe.json', serializeProbe(buildProbe({ medianMs: 60, samples: 500 })))],
+    true,
+  ],
+  ['a slow run', () => ['report', save('run.json', serializeRun(runResult(member(40)(RUN))))], true],
+])('have the verdict of %s', async (name, argv, hasFailed) => {
+  const path = join(dirname(save('empty', '')), name);
+  await runCli([...argv(), '--junit', `${path}.xml`, '--markdown', `${path}.md`]);
+  expect(readFileSync(`${path}.xml`, 'utf8').includes('<failure ')).toBe(hasFailed);
+  expect(readFileSync(`${path}.md`, 'utf8')).toMatch(hasFailed ? /^## ✗/ : /^## ✓/);
+});
+
+it.each([
+  [['run', 'event-flood', '--slo', 'p95'], 'such as p99<50ms'],
+  [['run', 'put', '--only-thresholds', '--junit'], '--junit'],
+  [['gate', '--baseline', 'a/run.json', '--candidate', 'etcd'], 'etcdmark compare BASELINE CANDIDATE'],
+])('%j is refused with what to type', async (argv, text) => {
+  expect((await runCli(argv)).stderr).toContain(text);
+});
+
+it.each([
+  '- { metric: total.ratePerS, comparison: >, value: 5 }',
+  '- metric: total.ratePerS\n  comparison: >\n  value: 5',
+  '- metric: total.ratePerS\n  comparison: >=\n  value: 5',
+])('a comparison without quotes says so: %s', async (threshold) => {
+  const text = `schemaVersion: 1\nname: a\ndescription: a\nphases: [{ name: a, kind: hold, duration: 1s }]\nthresholds:\n${threshold}\n`;
+  expect((await runCli(['run', save('a.yaml', text), '--dry-run'])).stderr).toMatch(/with (the )?quotes/);
+});

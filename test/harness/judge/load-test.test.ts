@@ -1,0 +1,191 @@
+/** A run as a load test: own thresholds, a load that falls behind, the headroom, and the hiccup of an assessment. */
+import { describe, expect, it } from 'vitest';
+import { plan, render } from '../../../src/harness/index.ts';
+import { needsMoreTime } from '../../../src/harness/judge/assessment.ts';
+import { whyMissed } from '../../../src/harness/judge/trial.ts';
+import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { addBuckets, latencyOfBuckets } from '../../../src/harness/results/run/buckets.ts';
+import { figureAt, serializeRun, type Headroom, type Run } from '../../../src/harness/results/run/index.ts';
+import { runCli } from '../../support/cli.ts';
+import { buildProbe } from '../../support/run-builder.ts';
+import { fileSaver } from '../capacity/planned.ts';
+import { waitingSamples } from './advised.ts';
+import { bucketsOf, member, RUN, total } from './gate/runs.ts';
+
+const save = fileSaver();
+const oneToHundredMs = total({ responseMs: latencyOf(Array.from({ length: 100 }, (_, i) => i + 1)) });
+const limited = (run: Run, value: number, metric = 'total.responseMs.p95'): Run => ({
+  ...run,
+  profile: { ...run.profile, thresholds: [{ metric, comparison: '<', value }] },
+});
+const busy = (run: Run): Run => ({
+  ...run,
+  samples: waitingSamples(90, 3).map((one) => ({ ...one, metrics: { ...one.metrics, otherProgramsCpus: 1.8 } })),
+});
+const shown = async (run: Run): Promise<string> =>
+  (await render(runResult(run), 'text', { summary: true })).replace(/\s+/g, ' ');
+
+it.each([
+  ['p95', 95],
+  ['p75', 75],
+  ['p99.5', 100],
+  ['p995', 100],
+  ['p5', 5],
+])('finds %s in the histogram', (name, ms) => {
+  expect(figureAt(oneToHundredMs(RUN), `total.responseMs.${name}`)).toBeCloseTo(ms, 0);
+});
+
+describe('with only own thresholds', () => {
+  const only = (run: Run): Run => runResult({ ...run, facts: { onlyThresholds: true } });
+
+  it('a met one passes on a slow disk, which becomes a note', async () => {
+    const run = limited(member(40)(oneToHundredMs(RUN)), 96);
+    expect([runResult(run).verdict, only(run).verdict]).toEqual(['fail', 'pass']);
+    expect(await render(only(run), 'text', { summary: true })).toMatch(/95% of requests.*Not judged: WAL fsync/s);
+    expect(await render(only(run), 'junit')).toContain('failures="0" skipped="0"');
+  });
+
+  it('a missed one fails beside a busy CPU', async () => {
+    const run = limited(busy(oneToHundredMs(RUN)), 90);
+    expect([runResult(run).verdict, only(run).verdict]).toEqual(['inconclusive', 'fail']);
+    expect(await render(only(run), 'junit')).toMatch(/<failure message="Response time p95/);
+  });
+
+  it('a lost write fails, and nothing passes without requests or a whole run', () => {
+    const run = limited(oneToHundredMs(RUN), 96);
+    const changed = [
+      { ...run, audit: { ...run.audit!, violations: ['a write was lost'] } },
+      total({ scheduled: 0 })(run),
+      { ...run, partial: true },
+    ];
+    expect(changed.map((one) => only(one).verdict)).toEqual(['fail', 'inconclusive', 'inconclusive']);
+  });
+});
+
+it('gives started members and local endpoints the same verdict for the same waits', () => {
+  const run = limited(busy(oneToHundredMs(RUN)), 90);
+  expect(runResult({ ...run, target: { ...run.target, kind: 'endpoints' } }).verdict).toBe('inconclusive');
+});
+
+it('says that a run was interrupted, and fails no limit for its first seconds', async () => {
+  const run = { ...limited(oneToHundredMs(RUN), 1), partial: true, isInterrupted: true };
+  expect(await shown(run)).toMatch(/^\? INCONCLUSIVE Interrupted after 3 s\./);
+});
+
+it.each([
+  [36, true],
+  [11.5, false],
+])('a load of 10.7 s that takes %d s fell behind: %s', async (tookS, isBehind) => {
+  const text = await shown({ ...total({ ratePerS: 161 })(RUN), schedule: { plannedS: 10.7, plannedPerS: 540, tookS } });
+  expect(text.includes('fell behind: it reached 161/s and took 36 s, where 540/s for 10.7 s were planned')).toBe(
+    isBehind,
+  );
+  expect(text).toContain('540/s planned');
+});
+
+describe('a search', () => {
+  const alone = { ...RUN, target: { ...RUN.target, members: 1 } };
+  const searched = (headroom: Headroom): Run => ({
+    ...RUN,
+    profile: { name: 'ci-200-jobs' },
+    knee: { slo: 'p99<150ms', maxRatePerS: 500, intervalPerS: [500, 550], points: [], headroom },
+  });
+  const byDisk = (factor: number): Headroom => ({
+    factor,
+    missedFactor: 1.1 * factor,
+    limit: 'disk',
+    isLowerBound: false,
+  });
+  const byGenerator: Headroom = { ...byDisk(6.39), limit: 'generator', isLowerBound: true };
+  const planOf = (headroom: Headroom) =>
+    plan({ run: save(`${headroom.factor}.json`, serializeRun(runResult(searched(headroom)))), disk: 'gp3' });
+
+  it.each([
+    ['nothing', limited(oneToHundredMs(alone), 96), undefined],
+    ['a slow disk', member(40)(alone), { limit: 'disk', isLowerBound: false }],
+    [
+      'a disk that members share',
+      member(40)({ ...RUN, target: { ...RUN.target, colocated: true } }),
+      { limit: 'machine', isLowerBound: true },
+    ],
+    ['a busy CPU', limited(busy(oneToHundredMs(alone)), 90), { limit: 'machine', isLowerBound: true }],
+  ])('is ended by %s', (_, run, miss) => {
+    const found = whyMissed(runResult(run));
+    expect(found && { limit: found.limit, isLowerBound: found.isLowerBound }).toEqual(miss);
+  });
+
+  it.each([
+    [byDisk(6.39), 'It carries 6.3 times this load, about 1,200 jobs; then the disk is the limit.'],
+    [byGenerator, 'It carries at least 6.3 times this load, about 1,200 jobs; the load generator could not send more.'],
+    [byDisk(0.25), 'It carries only 0.25 times this load, about 50 jobs; then the disk is the limit.'],
+  ])('opens with its answer for %j', async (headroom, text) => {
+    const objects = { kinds: [], burstFactor: 1, jobs: { atOnce: 200, parts: [] } };
+    expect(await shown({ ...searched(headroom), facts: { objects } })).toContain(`PASS ${text}`);
+  });
+
+  it('keeps a plan from passing unless the headroom covers its growth', async () => {
+    const plans = await Promise.all([0.25, 1.2, 2].map((factor) => planOf(byDisk(factor))));
+    expect(plans.map(({ verdict }) => verdict)).toEqual(['inconclusive', 'inconclusive', 'pass']);
+  });
+
+  it('that the generator ended sets no limit in a plan', async () => {
+    const planned = await planOf({ ...byGenerator, factor: 1.2 });
+    expect([planned.verdict, planned.carries.limit === 'load']).toEqual(['pass', false]);
+    expect(await render(planned, 'text')).toMatch(/at least 1.2 times this load/);
+  });
+});
+
+describe('the commits of a load in an assessment', () => {
+  const commits = (slow: number) => latencyOfBuckets(addBuckets([bucketsOf(3, 98 - slow), bucketsOf(133, slow)]));
+  const assessed = (slow: number, earlier: number[] = []): Run => {
+    const members = member(1)(RUN).server.members!.map((one) => ({ ...one, backendCommitMs: commits(slow) }));
+    const disk = buildProbe({ changes: { backendCommitMs: latencyOf(Array<number>(600).fill(3)) } });
+    const target = { ...RUN.target, members: 1, volume: disk.volume };
+    return runResult({
+      ...RUN,
+      target,
+      disk,
+      server: { ...RUN.server, members },
+      facts: { earlierCommitsMs: earlier.map(commits) },
+    });
+  };
+
+  it('count together with those of the probe, so that one hiccup does not decide', () => {
+    expect(runResult({ ...assessed(1), disk: undefined }).verdict).toBe('inconclusive');
+    expect([assessed(1).verdict, needsMoreTime(assessed(1))]).toEqual(['pass', false]);
+  });
+
+  it('need more time if all loads have hiccups, and fail if their own are surely slow', () => {
+    expect([assessed(3, [3, 3]).verdict, needsMoreTime(assessed(3, [3, 3]))]).toEqual(['inconclusive', true]);
+    expect(assessed(6).verdict).toBe('fail');
+  });
+});
+
+describe('the page', () => {
+  it('of a run has its three charts right below the answer, and counts its slow syncs', async () => {
+    const samples = [1, 2, 3].map((t) => ({ t, member: 'm1', metrics: { walFsyncP99Ms: 4 * t } }));
+    const events = samples.map(
+      ({ t }) => ({ t, kind: 'slow-fsync', member: 'm1', text: 'slow', durationMs: 128 }) as const,
+    );
+    const page = await render(runResult({ ...limited(RUN, 150), samples, events }), 'html');
+    expect([...page.matchAll(/class="chart" id="([\w-]+)"/g)].slice(0, 3).map(([, id]) => id)).toEqual([
+      'throughput',
+      'latency',
+      'wal-fsync',
+    ]);
+    expect(page.replace(/<[^>]+>/g, ' ').replace(/\s+/g, ' ')).toMatch(
+      /limit of 150 ms for p95.*limit of 10 ms.*slow fsync m1 3 1 s/,
+    );
+  });
+
+  it('of a comparison draws both runs, and has no tick for a disk that got five times slower', async () => {
+    const files = [20, 100].map((ms) =>
+      save(`${ms}.json`, serializeRun(runResult({ ...member(ms)(RUN), id: `${ms}` }))),
+    );
+    const { stdout } = await runCli(['compare', ...files, '--format', 'html']);
+    expect(stdout).toMatch(/id="compare-response".*baseline.*candidate/s);
+    expect(stdout).not.toContain('As in the baseline: WAL');
+    expect(stdout).toContain('The baseline had');
+  });
+});
