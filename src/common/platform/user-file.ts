@@ -78,10 +78,7 @@ export function parseYaml(written: string, name: string, partLimit?: InputLimit)
     return document.toJS({ maxAliasCount: INPUT_LIMITS.aliases.most });
   } catch (error) {
     if (errorMessage(error).startsWith('Excessive alias count')) assertWithin(INPUT_LIMITS.aliases, Infinity, name);
-    // YAML takes a bare > for the start of a folded text.
-    const [, key, sign] = /\b(\w+):\s*(>=?)\s*[,}]|\b(\w+):\s*(>=)/.exec(text)?.filter(Boolean) ?? [];
-    const hint = sign === undefined ? '' : ` (write ${key}: '${sign}' with quotes)`;
-    throw new UsageError(`${name} is not valid YAML: ${firstLine(error)}${hint}`);
+    throw new UsageError(`${name} is not valid YAML: ${firstLine(error)}`);
   }
 }
 

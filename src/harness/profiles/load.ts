@@ -121,10 +121,21 @@ function assertKnown(parameters: readonly string[], names: readonly string[]): v
   throw new UsageError(`--set ${unknown}: unknown parameter; ${parts.join(' ')}`);
 }
 
+/** YAML takes a bare > for the start of a folded text. */
+function profileYaml(text: string, name: string): unknown {
+  try {
+    return parseYaml(text, name, INPUT_LIMITS.profileParts);
+  } catch (error) {
+    const sign = /\bcomparison:\s*(>=?)/.exec(text)?.[1];
+    if (sign === undefined) throw error;
+    throw new UsageError(`${errorMessage(error)} (write comparison: '${sign}' with quotes)`);
+  }
+}
+
 function load(nameOrFile: string, size: ClusterSize, set: ProfileSettings['parameters']): Profile {
   const text = profileText(nameOrFile);
   return withLines(nameOrFile, text, () => {
-    const data = parseYaml(text, nameOrFile, INPUT_LIMITS.profileParts);
+    const data = profileYaml(text, nameOrFile);
     const profile = parseProfile(data, nameOrFile, set);
     assertProfileLimits(profile, nameOrFile);
     try {
@@ -167,7 +178,7 @@ function asUsualCluster(steady: Profile): Profile {
 /** All mistakes of a profile, each with its line. Empty if only `loadProfile` can tell what is wrong. */
 export function mistakesIn(nameOrFile: string): readonly { readonly line: number; readonly text: string }[] {
   const written = profileText(nameOrFile);
-  const data = parseYaml(written, nameOrFile, INPUT_LIMITS.profileParts);
+  const data = profileYaml(written, nameOrFile);
   if (typeof data !== 'object' || data === null || Array.isArray(data)) return [];
   return profileMistakes(data)
     .map(({ path, text }) => ({ line: lineOf(written, path), text }))
@@ -179,5 +190,5 @@ function shipped(name: string): Profile | undefined {
 }
 
 function parsedProfile(nameOrFile: string): Profile {
-  return parseProfile(parseYaml(profileText(nameOrFile), nameOrFile, INPUT_LIMITS.profileParts), nameOrFile);
+  return parseProfile(profileYaml(profileText(nameOrFile), nameOrFile), nameOrFile);
 }

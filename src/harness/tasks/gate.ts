@@ -179,7 +179,7 @@ async function gateOf(
     candidate: sideOf('candidate'),
     ...definedOf({ changes: changesBetween(args.baseline, args.candidate) }),
     startedAt,
-    notes: [...notes, ...unusedThresholds(loads), ...measured.notes, ...(stored?.notes ?? [])],
+    notes: [...notes, ...measured.notes, ...(stored?.notes ?? []), ...unusedThresholds(loads)],
     ...(stored && { explanation: stored.explanation }),
     command: commandText(context.argv),
     environment: environmentOf(context.version, args.label),

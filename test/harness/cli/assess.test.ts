@@ -65,10 +65,11 @@ it('starts as many members as the CPUs allow, warms them up, and exits with the 
 });
 
 it.each([
-  ['a size', ['--nodes=10']],
-  ['a database', ['--database-size=20MB']],
-  ['a backup', ['--snapshot=backup.db']],
-])('given %s, asks for the room of the quota that it advises, and is as strict as it was told', async (_, flags) => {
+  ['a size', 8, ['--nodes=10']],
+  // A stated database can fail a volume, so only what it needs counts.
+  ['a database', 2, ['--database-size=20MB']],
+  ['a backup', 2, ['--snapshot=backup.db']],
+])('given %s, asks for the room of a quota of %d GiB, and is as strict as it was told', async (_, quotaGiB, flags) => {
   const root = mkdtempSync(join(tmpdir(), 'etcdmark-assess-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const backup = readFileSync(join(import.meta.dirname, '../../golden/released/087bb78/snapshot.db.gz'));
@@ -81,7 +82,8 @@ it.each([
   expect(stdout, stderr).not.toBe('');
   const { disk, runs } = JSON.parse(stdout) as ResultOf<'assessment'>;
   const quota = runs[0]!.recommendations.find(({ setting }) => setting === 'quota-backend-bytes')!;
-  expect(disk!.checks!.find(({ id }) => id === 'size')!.needed).toBe(roomFor(Number(quota.recommended)));
+  expect(disk!.checks!.find(({ id }) => id === 'size')!.needed).toBe(roomFor(quotaGiB * 2 ** 30));
+  expect(Number(quota.recommended)).toBeLessThanOrEqual(8 * 2 ** 30);
   expect(runs[0]!.cpuSuite).toMatchObject({ p50Ms: 0.5, before: { meanMs: 0.51 }, after: { stdDevMs: 0.05 } });
   expect([disk!.isStrict, runs[0]!.facts!.isStrict]).toEqual([true, true]);
 });

@@ -36,8 +36,8 @@ it.each([
     'text',
   );
   expect(text).toMatch(new RegExp(`^  ${model} +${verdict} `, 'm'));
-  const sign = verdict === 'fail' ? '✗' : '?';
-  expect(text.startsWith(`${sign} The load passed on 0 of 1 disk.\n\n  ${sign} ${model}: `)).toBe(true);
+  const [sign, outcome] = verdict === 'fail' ? ['✗', 'passed on 0 of 1'] : ['?', 'could not be judged on any'];
+  expect(text.startsWith(`${sign} The load ${outcome} disk.\n\n  ${sign} ${model}: `)).toBe(true);
   expect(text.includes('The disk of this machine is slower')).toBe(verdict === 'inconclusive');
 });
 

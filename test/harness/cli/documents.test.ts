@@ -1,4 +1,4 @@
-/** The manual: every command line in it parses, every link resolves, and it stays short. */
+/** The manual: every command line in it parses, and every link resolves. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';

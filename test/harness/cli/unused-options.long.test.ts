@@ -92,7 +92,8 @@ interface Call {
 
 const CLUSTER = '--nodes --pods --database-size --profile --set --peer-rtt-ms';
 const CONNECTION = '--cacert --cert --key --insecure-skip-tls-verify --user --metrics-endpoints --etcd-prefix';
-const OF_FLEET = `${CLUSTER} --plan --budget --strict-commits --warn-above-ms --accept --duration --details --report --json`;
+const FILES = '--report --junit --markdown';
+const OF_FLEET = `${CLUSTER} --plan --budget --strict-commits --warn-above-ms --accept --duration --details --json ${FILES}`;
 const OF_LOAD = `${CLUSTER} ${CONNECTION} --duration --rate-scale --seed --client --generators --label --peer --strict-commits --json`;
 
 const CALLS: readonly Call[] = [
@@ -115,9 +116,9 @@ const CALLS: readonly Call[] = [
   {
     line: `run event-flood --endpoints=${address} --output=@out`,
     isInterrupted: true,
-    later: `${OF_LOAD} --prefix --find-knee --slo --hosts --kubernetes --details --report`,
+    later: `${OF_LOAD} --prefix --find-knee --slo --hosts --kubernetes --only-thresholds --details ${FILES}`,
   },
-  { line: `assess --endpoints=${address} --output=@out`, isInterrupted: true, later: `${OF_LOAD} --details --report` },
+  { line: `assess --endpoints=${address} --output=@out`, isInterrupted: true, later: `${OF_LOAD} --details ${FILES}` },
   {
     line: 'gate --baseline=@none --self-test=1',
     isInterrupted: true,

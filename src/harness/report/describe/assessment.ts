@@ -73,8 +73,8 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
   });
   return [
     answer({ ...head, about: joined([place, targetText(first)]), startedAt: first.startedAt }),
-    probe && chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
     whatToDo(actions),
+    probe && chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
     settingsSection(recommendations, first),
     section(
       'Loads',
@@ -133,13 +133,14 @@ function syncsText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefi
   return `${joined(sentences, '. ')}.`;
 }
 
-export const LOAD_COLUMNS = ['WAL fsync p99', 'p99', 'p50', 'Errors', 'Rate'];
+export const LOAD_COLUMNS = ['WAL fsync p99', 'p99', 'Errors', 'p50', 'Rate'];
 
 export function loadCells({ total: { responseMs, errors, ratePerS }, server }: Run): string[] {
   return [
     orDash(server.walFsyncMs, 'p99'),
-    ...percentiles(responseMs, 'p99', 'p50'),
+    ...percentiles(responseMs, 'p99'),
     formatCount(errors),
+    ...percentiles(responseMs, 'p50'),
     formatRate(ratePerS),
   ];
 }

@@ -185,6 +185,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
         expect.stringMatching(
           /^The target handled the load of kubectl-apply-storm: 99% of requests took under .* ms\.$/,
         ),
+        'Over time',
         'Settings of etcd',
         'Evidence',
         'Run it again',
@@ -226,7 +227,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     async (width) => {
       await withPage('assessment', { width, folded: true }, async (page) => {
         const checks = (await page.locator('header .checks').boundingBox())!;
-        const { y, height } = (await page.locator('header table', { hasText: 'Failover' }).boundingBox())!;
+        const { y, height } = (await page.locator('header table', { hasText: 'New leader after' }).boundingBox())!;
         expect(checks.y + checks.height).toBeLessThan(y);
         expect(y + height).toBeLessThan(HEIGHT);
       });
@@ -266,9 +267,13 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     });
   });
 
-  it.each(['healthy', 'awkward', 'assessment'])('%s: p50, p99 and errors are visible on a phone', async (name) => {
+  it.each([
+    ['healthy', 'p50'],
+    ['awkward', 'p50'],
+    ['assessment', 'WAL fsync p99'],
+  ])('%s: %s, p99 and errors are visible on a phone', async (name, first) => {
     await withPage(name, { width: 400, folded: true }, async (page) => {
-      const edges = await page.evaluate(columnEdges, ['p50', 'p99', 'Errors']);
+      const edges = await page.evaluate(columnEdges, [first, 'p99', 'Errors']);
       expect(edges).toHaveLength(3);
       for (const edge of edges) expect(edge).toBeLessThanOrEqual(400);
     });

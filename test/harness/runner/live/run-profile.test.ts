@@ -175,7 +175,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
       rateScale: 1,
       durationS: 1.5,
       command: 'etcdmark run',
-      environment: environmentOf('1.0.0', {}),
+      environment: environmentOf('1.0.0'),
       facts: {},
     } as const;
 
