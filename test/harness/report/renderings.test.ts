@@ -39,7 +39,7 @@ describe('every report of a Run', () => {
     const knee = { slo: 'p99<50ms', maxRatePerS: 1_000, intervalPerS: [1_000, 1_200] as [number, number], points: [] };
     for (const text of await texts({ ...run, knee })) {
       expect(text).toContain('1,000/s');
-      expect(text).toMatch(/meets p99(<|&lt;|\\<)50ms, not at 1,200\/s/);
+      expect(text).toMatch(/meets p99(<|&lt;|\\<)50ms; 1,200\/s misses a limit/);
     }
   });
 

@@ -20,7 +20,7 @@ export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
   // A fault, such as a wrong answer, comes before any figure.
   const first = reasons.find((reason) => reason.verdict === verdict && verdict !== 'pass');
   const cause = first?.change && largest ? `${largest.name} ${changeText(largest.ratio)}.` : first?.text;
-  const text = cause === undefined ? `${HEADLINE[verdict]}.` : `${HEADLINE[verdict]}: ${cause}`;
+  const text = `${HEADLINE[verdict]}${first?.change ? ':' : '.'} ${cause ?? ''}`.trim();
   const rows = figures.map(({ name, path, baseline, candidate, ratio, limit }) => {
     const { format } = shownMetric(path);
     const cell = (value: number): Cell =>

@@ -159,7 +159,8 @@ function behindNotes(run: Run): Item[] {
 /** The highest rate that met the objective, and the lowest that did not. */
 function kneeFigure({ slo, maxRatePerS, intervalPerS, headroom }: Knee): Figure {
   const value = maxRatePerS === null ? 'not found' : formatRate(maxRatePerS);
-  const beyond = intervalPerS === null || headroom?.isLowerBound ? '' : `, not at ${formatRate(intervalPerS[1])}`;
+  const beyond =
+    intervalPerS === null || headroom?.isLowerBound ? '' : `; ${formatRate(intervalPerS[1])} misses a limit`;
   return {
     label: headroom?.isLowerBound ? 'Knee, at least' : 'Knee',
     value,
