@@ -50,6 +50,8 @@ spec:
           operator: Exists
         - key: node-role.kubernetes.io/master
           operator: Exists
+        - key: CriticalAddonsOnly
+          operator: Exists
       initContainers:
         - name: cleaner
           image: etcdmark

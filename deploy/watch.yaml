@@ -33,6 +33,7 @@ spec:
         - { key: node-role.kubernetes.io/etcd, operator: Exists }
         - { key: node-role.kubernetes.io/control-plane, operator: Exists }
         - { key: node-role.kubernetes.io/master, operator: Exists }
+        - { key: CriticalAddonsOnly, operator: Exists }
       initContainers:
         # Removes the folder when the pod ends. The other container sees only this folder, not the data of etcd.
         - name: cleaner

@@ -41,9 +41,8 @@ if (!existsSync(compiler) || (installed !== wanted && !isPrepare)) {
   run('npm', ['ci', ...here, '--no-audit', '--no-fund', '--loglevel=error']);
   writeFileSync(stamp, wanted);
 }
-// Whoever only wants to run the program need not wait for the type check. The next build or lint makes up for it.
-const isForUse = isPrepare || ['start', 'prepack'].includes(process.env.npm_lifecycle_event);
-run(process.execPath, [compiler, '-b', 'src', ...(isForUse ? ['--noCheck'] : [])]);
+// `npm run lint` checks the types.
+run(process.execPath, [compiler, '-b', 'src', '--noCheck']);
 
 const changedMs = (path) => statSync(join(root, 'dist', path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
 const compiledMs = Math.max(...['common', 'server', 'harness'].map((part) => changedMs(`${part}.tsbuildinfo`)));

@@ -48,6 +48,9 @@ export const INPUT_LIMITS = {
   /** etcd sends some hundred KiB. Each byte can become a hundred in memory. */
   goProfile: { what: 'a Go profile of a gate, when unpacked', most: 2 * MIB, unit: 'bytes' },
   backup: { what: 'a compressed backup, when unpacked', most: 32 * GIB, unit: 'bytes' },
+  /** A support bundle of Talos has some hundred files and some ten MiB for each node. */
+  zippedLogs: { what: 'a zip of logs, when unpacked', most: 4 * GIB, unit: 'bytes' },
+  zippedFiles: { what: 'the files in a zip of logs', most: 50_000, unit: 'files' },
   textFile: { what: 'any other text file', most: 32 * MIB, unit: 'bytes' },
 } as const satisfies Record<string, InputLimit>;
 

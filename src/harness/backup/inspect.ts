@@ -8,6 +8,7 @@ import { checksumMatches } from '../../common/platform/snapshot-checksum.ts';
 import { BoltDamage, readBolt } from '../../common/bolt/reader.ts';
 import { REVISION_BUCKET, storedRevision } from '../../common/bolt/revisions.ts';
 import { kubernetesPrefixOf, objectRoots } from '../cluster/key-prefix.ts';
+import { areOfKubernetes, textOfKey } from '../cluster/resources.ts';
 import { kindPrefix } from '../cluster/kinds.ts';
 
 export interface Scan {
@@ -115,5 +116,6 @@ function kindsOf(keys: readonly ByteString[]): Inspection['kinds'] {
     if (name === undefined) continue;
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }
-  return [...counts].map(([name, count]) => ({ name, count })).sort((a, b) => b.count - a.count);
+  if (!areOfKubernetes([...counts.keys()])) return [];
+  return [...counts].map(([name, count]) => ({ name: textOfKey(name), count })).sort((a, b) => b.count - a.count);
 }

@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline as chain } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { crc32, createGunzip } from 'node:zlib';
-import type { Entry } from 'yauzl';
+import { createGunzip } from 'node:zlib';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS, limitText, type InputLimit } from '../../common/base/input-limits.ts';
 import { BoltDamage } from '../../common/bolt/reader.ts';
@@ -13,6 +12,7 @@ import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { freeBytesOf } from '../cluster/index.ts';
 import { startWatchdog, type Watchdog } from '../cluster/watchdog.ts';
 import { makeOwnFolder, type OwnFolder } from '../host/own-folder.ts';
+import { openZip, ZIP_START, type ZippedFile } from '../host/zip.ts';
 
 /** The backup may well be good. The message does not name the file. */
 export class NotUnpacked extends OperationError {}
@@ -27,7 +27,7 @@ interface UnpackOptions {
 /** How files begin. Source: the specification of each format. */
 const WRAPPINGS: readonly (readonly [name: string, start: string, at?: number])[] = [
   ['gzip', '\x1f\x8b'],
-  ['zip', 'PK\x03\x04'],
+  ['zip', ZIP_START],
   ['zstd', '\x28\xb5\x2f\xfd'],
   ['xz', '\xfd7zXZ'],
   ['bzip2', 'BZh'],
@@ -121,30 +121,22 @@ function gunzipped(file: string): AsyncIterable<Buffer> {
 }
 
 async function* unzipped(file: string): AsyncGenerator<Buffer> {
-  const { default: yauzl } = await import('yauzl');
-  // The names are not used. Decoding them would refuse absolute paths.
-  const zip = await yauzl.openPromise(file, { autoClose: false, decodeStrings: false });
+  const zip = await openZip(file);
   try {
-    const files: Entry[] = [];
-    for await (const entry of zip.eachEntry()) files.push(entry);
-    const [entry, other] = files.length === 1 ? files : files.filter(hasSizeOfDatabase);
-    if (entry === undefined || other !== undefined) {
+    const files: ZippedFile[] = [];
+    for await (const one of zip.files()) files.push(one);
+    const [backup, other] = files.length === 1 ? files : files.filter(hasSizeOfDatabase);
+    if (backup === undefined || other !== undefined) {
       throw new NotUnpacked(`it holds ${files.length} files: unzip it, and name the backup`);
     }
-    if (!entry.canDecodeFileData())
-      throw new NotUnpacked('it is encrypted, or not packed with deflate: unzip it first');
-    let checksum = 0;
-    for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
-      checksum = crc32(chunk, checksum);
-      yield chunk;
-    }
-    if (checksum !== entry.crc32) throw new Error('its checksum does not match');
+    if (!backup.isReadable) throw new NotUnpacked('it is encrypted, or not packed with deflate: unzip it first');
+    yield* backup.chunks();
   } finally {
     zip.close();
   }
 }
 
 /** At least four whole pages, and perhaps a checksum. */
-function hasSizeOfDatabase({ uncompressedSize: bytes }: Entry): boolean {
+function hasSizeOfDatabase({ sizeBytes: bytes }: ZippedFile): boolean {
   return bytes >= 4 * 4096 && [0, 32].includes(bytes % 4096);
 }

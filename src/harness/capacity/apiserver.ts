@@ -7,7 +7,7 @@ import { largest, sum } from '../results/stats/index.ts';
 import { type ApiserverAccess, scrapeApiserver } from './apiserver-source.ts';
 import { RENEW_LEASE_S } from './cluster.ts';
 import type { Observed, ObservedKind } from './observed.ts';
-import { resourceName } from './resources.ts';
+import { resourceName } from '../cluster/resources.ts';
 
 /** Each with its names from the newest Kubernetes to the oldest. */
 const NAMES = {
@@ -66,7 +66,17 @@ export async function apiserverRequests(target: string): Promise<Requests> {
 }
 
 /** Those that plans and profiles use. */
-const OPERATIONS = ['get', 'list', 'listWithCount', 'count', 'create', 'update', 'delete'];
+const OPERATIONS = [
+  'get',
+  'list',
+  'listStream',
+  'listOnlyKeys',
+  'listWithCount',
+  'count',
+  'create',
+  'update',
+  'delete',
+];
 
 type Requests = ReadonlyMap<string, ReadonlyMap<string, number>>;
 

@@ -224,10 +224,14 @@ const writesOfOthers = assumed(
 /** A few writes per commit leave pages emptier than the usual mix does. Source: pages.ts, for 1 to 100 nodes. */
 const SPARSE_PAGES_BYTES = 1.4e6;
 
+const MIX_SIZE = { nodes: 100, pods: 100 * PODS_PER_NODE };
+export const USUAL_MIX = usualObjects({ ...MIX_SIZE, eventTtlS: EVENT_TTL_S });
+
 /** A cluster of which only the numbers of nodes and pods are known. */
 export function usualCluster(sizes: ClusterSizes): Omit<Cluster, 'members' | 'compactEveryS'> {
   // One mix for all sizes: the noise of the simulation would let a larger cluster need less.
-  const mix = usualObjects({ ...sizes, nodes: 100, pods: 100 * PODS_PER_NODE });
+  const isUsual = sizes.podsPerS === undefined && sizes.eventTtlS === EVENT_TTL_S;
+  const mix = isUsual ? USUAL_MIX : usualObjects({ ...sizes, ...MIX_SIZE });
   const kinds = usualObjects(sizes).map((kind, i): ObjectKind => ({
     ...kind,
     at: (nodes, pods) =>

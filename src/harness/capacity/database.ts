@@ -12,7 +12,7 @@ import { COMPACT_EVERY_S, meanHistoryS } from './cluster.ts';
 import { addToSample, type FileUse, runningContents, type Sample } from './contents/running.ts';
 import { Tally } from './contents/tally.ts';
 import type { Observed, ObservedKind } from './observed.ts';
-import { resourceOfPath } from './resources.ts';
+import { resourceOfPath } from '../cluster/resources.ts';
 import { compactedRevision, findStore, OTHER_KIND, rangeBelow, retentionOf, rootOfKinds, type Store } from './store.ts';
 import { watchWrites } from './watch-writes.ts';
 import type { PresentDatabase } from '../judge/index.ts';
@@ -120,7 +120,8 @@ export async function presentDatabase(
 ): Promise<PresentDatabase> {
   const fileBytes = (await control.status({}).catch(() => undefined))?.dbSize ?? 0;
   try {
-    const { members } = await startTarget({ kind: 'endpoints', connection }, { clock });
+    const { members, isBehindProxy } = await startTarget({ kind: 'endpoints', connection }, { clock });
+    if (isBehindProxy) return { fileBytes };
     const answers = members.map(({ metricsUrl }) =>
       httpGet(`${metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection.tls),
     );

@@ -6,13 +6,15 @@ import { OperationError } from '../../common/base/errors.ts';
 import { readBolt, type BoltReader } from '../../common/bolt/reader.ts';
 import { storedRevisions } from '../../common/bolt/revisions.ts';
 import { kubernetesPrefixOf } from '../cluster/key-prefix.ts';
+import { isUsualResource } from '../cluster/resources.ts';
 import { formatSeconds } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { COMPACT_EVERY_S, meanHistoryS } from './cluster.ts';
 import { contentsOf } from './contents/summary.ts';
 import { Tally } from './contents/tally.ts';
+import { isObject } from './contents/writer.ts';
 import type { Observed, ObservedKind } from './observed.ts';
-import { firstDirectory, kindOfKey, MOST_KINDS, NO_KEYS, retentionOf, type Store } from './store.ts';
+import { firstDirectory, hasKnownKinds, kindOfKey, MOST_KINDS, NO_KEYS, retentionOf, type Store } from './store.ts';
 
 const NO_RATES =
   'A backup without Kubernetes does not tell how often its keys are written: use --endpoints to measure that.';
@@ -28,12 +30,14 @@ function storedRoot(bolt: BoltReader, given: string | undefined): Pick<Store, 'r
   for (const { kv } of storedRevisions(bolt)) {
     const key = keyOf(kv);
     const prefix = kubernetesPrefixOf(key);
-    if (prefix !== undefined) return { root: given ?? prefix, isKubernetes: true };
+    const isSure = prefix !== undefined && (isUsualResource(kindOfKey(key, prefix)) || isObject(valueOf(kv)));
+    if (isSure) return { root: given ?? prefix, isKubernetes: true };
     root ??= firstDirectory(key);
     if (names.size <= MOST_KINDS) names.add(kindOfKey(key, root));
   }
   if (root === undefined) throw new OperationError(NO_KEYS);
-  return { root: names.size > MOST_KINDS ? '' : root, isKubernetes: false };
+  const hasKinds = names.size <= MOST_KINDS && (root === given || hasKnownKinds(root));
+  return { root: hasKinds ? root : '', isKubernetes: false };
 }
 
 export function observeBackup(

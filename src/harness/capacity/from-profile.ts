@@ -17,7 +17,7 @@ import {
 import { sum } from '../results/stats/index.ts';
 import { COMPACT_EVERY_S, NODE_LEASES } from './cluster.ts';
 import type { Observed } from './observed.ts';
-import { resourceOfPath } from './resources.ts';
+import { resourceOfPath } from '../cluster/resources.ts';
 
 /** Objects whose sizes are averaged. */
 const SIZES = 4_000;

@@ -4,7 +4,7 @@ import { type Random, seededRandom } from '../../common/base/random.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES, syncsPerS } from '../judge/disk/writes.ts';
 import { sum } from '../results/stats/index.ts';
 import { assumed, estimate, type Figure, measured, readValue, type Read } from './estimate.ts';
-import { LOG_ENTRIES, type Cluster, type ObjectKind, type Quantity } from './cluster.ts';
+import { COMPACT_EVERY_S, LOG_ENTRIES, USUAL_MIX, type Cluster, type ObjectKind, type Quantity } from './cluster.ts';
 import { type PageUse, pageUse } from './pages.ts';
 import type { Estimate, Needs } from './document.ts';
 
@@ -66,14 +66,20 @@ export interface Overhead {
 /** The simulation takes long, and every size of a cluster with a `mix` has the same result. */
 const overheads = new WeakMap<readonly ObjectKind[], Overhead>();
 
+/** What the simulation gives for the usual objects and compactions. test/harness/capacity/pages.test.ts repeats it. */
+const USUAL_PAGE_USE = { used: 1.2270521228082056, file: 1.279676490440075 };
+
 export function overheadOf(cluster: Cluster): Overhead {
-  const { mix } = cluster;
+  const { mix, compactEveryS, isPacked } = cluster;
   if (mix === undefined) return simulatedOverhead(cluster);
+  if (mix === USUAL_MIX) {
+    const isUsual = compactEveryS === COMPACT_EVERY_S && !isPacked;
+    return isUsual ? overheadFrom(USUAL_PAGE_USE) : simulatedOverhead(cluster);
+  }
   if (!overheads.has(mix)) overheads.set(mix, simulatedOverhead(cluster));
   return overheads.get(mix)!;
 }
 
-/** A defragmentation brings the overhead to the low end, until the objects are written again. */
 function simulatedOverhead({ kinds, mix = kinds, compactEveryS, isPacked = false }: Cluster): Overhead {
   const written = mix.map((kind) => ({
     count: keptCount(kind, readValue),
@@ -85,10 +91,14 @@ function simulatedOverhead({ kinds, mix = kinds, compactEveryS, isPacked = false
     pageUse(written, { compactEveryS, random: seededRandom(1), isPacked: packed });
   const packed = at(true);
   const worn = isPacked ? packed : at(false);
-  const { used, file } = worn.used > packed.used ? worn : packed;
+  return overheadFrom(worn.used > packed.used ? worn : packed, packed.used);
+}
+
+/** A defragmentation brings the overhead down to `packed`, until the objects are written again. */
+function overheadFrom({ used, file }: PageUse, packed = used): Overhead {
   const pages = measured('free space within pages', used, BACKTEST, 1.05);
   return {
-    pages: { ...pages, low: Math.min(pages.low, packed.used) },
+    pages: { ...pages, low: Math.min(pages.low, packed) },
     file: measured('free pages that the file keeps', file / used, BACKTEST, 1.08),
   };
 }

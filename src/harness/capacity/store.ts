@@ -7,7 +7,7 @@ import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import { countKinds, type Kind, kindPrefix } from '../cluster/kinds.ts';
 import { formatBytes, formatSeconds } from '../results/run/index.ts';
 import type { Observed } from './observed.ts';
-import { resourceOfPath } from './resources.ts';
+import { areOfKubernetes, resourceOfPath, textOfKey } from '../cluster/resources.ts';
 
 type Ranges = Pick<ControlClient, 'range'>;
 
@@ -43,9 +43,19 @@ export function placeOfKey(key: ByteString, store: Pick<Store, 'root' | 'isKuber
   if (!path) return { kind: OTHER_KIND };
   const kind = resourceOfPath(path);
   if (!store.isKubernetes) return { kind };
-  const rest = key.slice(root.length + path.length + 1);
+  const rest = textOfKey(key.slice(root.length + path.length + 1));
   const slash = rest.indexOf('/');
   return slash === -1 ? { kind, name: rest } : { kind, namespace: rest.slice(0, slash), name: rest.slice(slash + 1) };
+}
+
+/**
+ * Source: the default prefixes of APISIX, Calico, Cilium, CoreDNS, Patroni and Vitess. The directories of any other program can be
+ * named after sessions or tokens, so they are kinds only if the user names their prefix.
+ */
+const ROOTS_WITH_KINDS = ['/apisix/', '/calico/', 'cilium/', '/skydns/', '/service/', '/vitess/'];
+
+export function hasKnownKinds(root: ByteString): boolean {
+  return ROOTS_WITH_KINDS.includes(root);
 }
 
 /** `/service/` of `/service/pg/leader`; empty if the key has no directory. */
@@ -67,7 +77,7 @@ export async function findStore(control: Ranges, given?: string): Promise<Store>
   if (prefix !== undefined && (search.prefix ?? search.unknown) !== undefined) {
     // A single key below the root is no kind.
     const kinds = (await countKinds(control, prefix)).filter((kind) => kind.prefix.endsWith('/'));
-    if (kinds.length > 0) return { root: prefix, isKubernetes: true, kinds };
+    if (areOfKubernetes(kinds.map(({ name }) => name))) return { root: prefix, isKubernetes: true, kinds };
   }
   if (unknown !== undefined) {
     throw new OperationError(`found no Kubernetes data in this etcd, but ${unknown}: add --etcd-prefix PREFIX`);
@@ -80,7 +90,7 @@ export async function findStore(control: Ranges, given?: string): Promise<Store>
   }
   const directory = firstDirectory(kvs[0]!.key);
   const root = given ?? ((await below(directory)).count === count ? directory : '');
-  const kinds = root === '' ? [] : await countKinds(control, root, MOST_KINDS);
+  const kinds = root === given || hasKnownKinds(root) ? await countKinds(control, root, MOST_KINDS) : [];
   const hasKinds = kinds.length > 0 && kinds.length <= MOST_KINDS && kinds.every((kind) => kind.prefix.endsWith('/'));
   return { root, isKubernetes: false, kinds: hasKinds ? kinds : [{ name: OTHER_KIND, prefix: root, count }] };
 }

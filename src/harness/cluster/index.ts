@@ -16,6 +16,7 @@ import type { DiskModel } from '../../common/disk-models/index.ts';
 import { assertProgram } from './member-process.ts';
 import { otherMembers } from './other-members.ts';
 import { spawnCluster, type StartOptions } from './spawned.ts';
+import { findProxies } from './stand-in.ts';
 import type { Target, TargetSpec } from './target.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { type ControlOptions, EndpointError, parseEndpoint, withControl } from './control/index.ts';
@@ -29,6 +30,7 @@ import { findMetricsUrl } from './metrics/source.ts';
 
 export { freeBytesOf, fullVolume, settingsOf } from './spawned.ts';
 export { TOKEN_KINDS, type TokenKind } from './auth.ts';
+export { membersWithMetrics } from './target.ts';
 export { httpGet } from './http.ts';
 export { releasedEtcd, RELEASES_URL } from './release.ts';
 export type { ListedRange, Member, MemberFaults, StartedSpec, Target, TargetSpec } from './target.ts';
@@ -105,22 +107,28 @@ async function useEndpoints(connection: ControlOptions, timeoutMs: number): Prom
           }),
       ),
     );
+    const proxies = await findProxies(control);
     const installations = urls.map((url) => installationAt(hostTree(), url));
     const members = await Promise.all(
       urls.map(async (url, i) => {
         const id = statuses[i]!.header?.memberId.toString(16);
         const metricsUrl = await findMetricsUrl({ id, url }, connection, installations[i]);
-        return { name: new URL(url).host, clientUrl: url, metricsUrl, id };
+        const isProxy = proxies.includes(control.endpoints[i]!.text);
+        return { name: new URL(url).host, clientUrl: url, metricsUrl, id, ...(isProxy && { isProxy }) };
       }),
     );
     // The endpoints may be only some of the members.
-    const listed = await control.memberList({}).catch(() => undefined);
+    const direct = control.endpoints.find(({ text }) => !proxies.includes(text));
+    const asked = proxies.length === 0 ? control : direct && control.at(direct.text);
+    const listed = await asked?.memberList({}).catch(() => undefined);
+    const named = members.filter(({ isProxy }) => !isProxy);
     return {
       kind: 'endpoints',
       version: statuses[0]!.version,
       endpoints: members.map(({ name }) => name),
       members,
-      others: await otherMembers(listed?.members ?? [], members, connection),
+      others: await otherMembers(listed?.members ?? [], named, connection),
+      ...(asked === undefined && { isBehindProxy: true }),
       memberCount: listed?.members.filter(({ isLearner }) => !isLearner).length ?? urls.length,
       connection,
       settings: presentSettings(installations.flatMap((one) => one ?? [])),

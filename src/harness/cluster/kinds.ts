@@ -4,7 +4,8 @@
  */
 import { prefixEnd } from '../../common/base/bytes.ts';
 import type { ControlClient } from './control/index.ts';
-import { objectRoots } from './key-prefix.ts';
+import { kubernetesPrefixOf, objectRoots } from './key-prefix.ts';
+import { hasHarmlessNames, resourceOfPath } from './resources.ts';
 import { sum } from '../results/stats/index.ts';
 
 export interface Kind {
@@ -17,8 +18,8 @@ export interface Kind {
 
 type Ranges = Pick<ControlClient, 'range'>;
 
-/** Source: kube-apiserver keeps the objects and the endpoints of services under one name. */
-const GROUPED = /^services$|\./;
+/** Source: kube-apiserver keeps services and their endpoints under one name, and OpenShift's oauth-apiserver all its kinds. */
+const GROUPED = /^(services|oauth)$|\./;
 
 /** The most numerous first. `prefix` is kube-apiserver's --etcd-prefix with a slash at the end. The search ends after more than `most`. */
 export async function countKinds(control: Ranges, prefix: string, most = Infinity): Promise<Kind[]> {
@@ -55,6 +56,19 @@ export function kindPrefix(key: string, root: string): string | undefined {
   const words = key.slice(root.length).split('/');
   const depth = words.length > 2 && GROUPED.test(words[0]!) ? 2 : 1;
   return words.length > depth ? `${root}${words.slice(0, depth).join('/')}/` : undefined;
+}
+
+/** The resource of a key of Kubernetes, and the key without a name that may be a secret. */
+export function describeKey(key: string): { readonly resource: string | undefined; readonly shown: string } {
+  const prefix = kubernetesPrefixOf(key);
+  const root = prefix && objectRoots(prefix).find((one) => key.startsWith(one));
+  if (!root) return { resource: undefined, shown: `${/^\/[^/]+\//.exec(key)?.[0] ?? ''}…` };
+  const ofKind = kindPrefix(key, root);
+  // The end of a list, or one of kube-apiserver's own keys.
+  if (ofKind === undefined) return { resource: undefined, shown: /\/[a-z_]+0?$/.test(key) ? key : `${root}…` };
+  const resource = resourceOfPath(ofKind.slice(root.length, -1));
+  const isKindOnly = key === ofKind || (ofKind.includes('.') && /^[a-z]+0$/.test(key.slice(ofKind.length)));
+  return { resource, shown: isKindOnly || hasHarmlessNames(resource) ? key : `${ofKind}…` };
 }
 
 /** The mean size of some objects of a kind in bytes, keys included. The values are dropped at once. */

@@ -8,6 +8,7 @@ import { installationAt } from '../host/installation.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { type ControlClient, type ControlOptions, withControl } from './control/index.ts';
 import { leaderlessMembers } from './leaderless.ts';
+import { findStandIns, StandInError } from './stand-in.ts';
 import type { StoredMember } from './stored-members.ts';
 import { attempt } from '../host/tree.ts';
 
@@ -19,6 +20,7 @@ export interface ListedMember extends StoredMember {
 /** All members of the cluster, also those that were not named. A named endpoint is used as it was written. */
 export async function findMembers(connection: ControlOptions, tree: Tree): Promise<MemberInfo[]> {
   const members = await askMembers(connection).catch(async (error: unknown) => {
+    if (error instanceof StandInError) throw error;
     const stored = await leaderlessMembers(connection, tree);
     if (stored === undefined) throw error;
     return stored.map(({ name, endpoint, id, isLearner }) => ({ name, endpoint, id, isLearner }));
@@ -56,12 +58,14 @@ interface Listing {
   readonly statuses: ReadonlyMap<string, Message<'StatusResponse'>>;
 }
 
-/** Throws if no endpoint answers. */
+/** Throws if no endpoint answers, or if one is no member. */
 export async function listMembers(control: ControlClient): Promise<Listing> {
   const named = control.endpoints.map(({ text }) => text);
   const answers = await Promise.allSettled(named.map((endpoint) => control.at(endpoint).status({})));
   if (answers.every((one) => one.status === 'rejected')) throw answers[0]!.reason;
   const statuses = new Map(answers.flatMap((one, i) => (one.status === 'fulfilled' ? [[named[i]!, one.value]] : [])));
+  const [standIn] = await findStandIns(control, [...statuses.keys()]);
+  if (standIn !== undefined) throw new StandInError(standIn);
   const ids = named.map((endpoint) => statuses.get(endpoint)?.header?.memberId);
   // A member answers this from its own data, so it works without a leader.
   const listed = await control.memberList({ linearizable: false });

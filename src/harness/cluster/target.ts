@@ -55,6 +55,8 @@ export interface Member {
   readonly clientUrl: string;
   /** The base URL of /metrics. For endpoints, it may not answer. */
   readonly metricsUrl: string;
+  /** It is etcd's grpc-proxy, which passes on the metrics of another member each time. */
+  readonly isProxy?: boolean;
   /** Only for members started here, while they run. */
   readonly pid?: number | undefined;
   readonly dataDir?: string;
@@ -68,6 +70,7 @@ type Conditions =
   | 'volume'
   | 'fill'
   | 'isQuotaRaised'
+  | 'isBehindProxy'
   | 'tls'
   | 'links'
   | 'snapshot';
@@ -121,4 +124,9 @@ export interface MemberFaults {
   terminate(name: string): Promise<void>;
   /** Stops the member if it runs, and starts it again with its old data. Resolves when it is healthy. */
   restart(name: string): Promise<void>;
+}
+
+/** The members whose metrics tell about the cluster, also those that get no requests. */
+export function membersWithMetrics({ members, others }: Pick<Target, 'members' | 'others'>): Member[] {
+  return [...members.filter(({ isProxy }) => !isProxy), ...(others?.members ?? [])];
 }

@@ -5,6 +5,7 @@ import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { EndpointError, withControl, type ControlClient, type ControlOptions } from '../cluster/control/index.ts';
 import { getRequest } from '../cluster/http.ts';
+import { areOfKubernetes, textOfKey } from '../cluster/resources.ts';
 import { countKinds, sampleObjectBytes, type Kind } from '../cluster/kinds.ts';
 import { findKubernetesPrefix } from '../cluster/key-prefix.ts';
 import { urlOf } from '../cluster/members.ts';
@@ -95,11 +96,13 @@ async function objectFacts(
   try {
     const { prefix } = await findKubernetesPrefix(control, given);
     if (prefix === undefined) return {};
-    const kinds = await countKinds(control, prefix);
+    // A single key below the prefix is no kind, and its name may be a secret.
+    const kinds = (await countKinds(control, prefix)).filter((kind) => kind.prefix.endsWith('/'));
+    if (!areOfKubernetes(kinds.map(({ name }) => name))) return {};
     const sized: ObjectKind[] = [];
     for (const [i, kind] of kinds.entries()) {
       const meanBytes = i < SAMPLED_KINDS ? await sampleObjectBytes(control, kind) : undefined;
-      sized.push({ name: kind.name, count: kind.count, ...definedOf({ meanBytes }) });
+      sized.push({ name: textOfKey(kind.name), count: kind.count, ...definedOf({ meanBytes }) });
     }
     return { kinds: sized, ...definedOf({ secretsAreEncrypted: await areSecretsEncrypted(control, kinds) }) };
   } catch {

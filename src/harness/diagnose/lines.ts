@@ -1,7 +1,7 @@
 /** Reads log files line by line, however large they are and however they were saved. */
 import { createReadStream, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { addAbortSignal, pipeline } from 'node:stream';
+import { addAbortSignal, pipeline, type Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { createGunzip } from 'node:zlib';
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
@@ -10,12 +10,21 @@ import { encodingOf } from '../../common/platform/user-file.ts';
 /** The rest of a longer line is dropped. etcd logs no values, so its lines are far shorter. */
 export const LONGEST_LINE = 1 << 20;
 
+export const HIDDEN = /(^|[/\\])\./;
+
+export interface InputFile {
+  /** `-` is the standard input. */
+  readonly path: string;
+  /** For a file that is not on a disk. */
+  readonly open?: () => Readable;
+}
+
 /** The file itself, or all files below a folder but hidden ones. */
 export function filesAt(path: string, flag: string): string[] {
   try {
     if (path === '-' || !statSync(path).isDirectory()) return [path];
     const files = readdirSync(path, { recursive: true, encoding: 'utf8' })
-      .filter((name) => !/(^|[/\\])\./.test(name))
+      .filter((name) => !HIDDEN.test(name))
       .map((name) => join(path, name))
       .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile());
     if (files.length === 0) throw new Error('the folder has no files');
@@ -25,16 +34,23 @@ export function filesAt(path: string, flag: string): string[] {
   }
 }
 
-/** Yields some lines at a time. `-` is the standard input. Ends early if `signal` aborts. */
+/** Yields some lines at a time. Ends early if `signal` aborts. */
 export async function* linesOf(
-  path: string,
+  { path, open }: InputFile,
   flag: string,
   signal: AbortSignal,
   onBytes?: (readBytes: number) => void,
 ): AsyncGenerator<string[]> {
-  const input = addAbortSignal(signal, path === '-' ? process.stdin : createReadStream(path));
+  const input = addAbortSignal(signal, open?.() ?? (path === '-' ? process.stdin : createReadStream(path)));
+  let readBytes = 0;
+  async function* counted(): AsyncGenerator<Buffer> {
+    for await (const chunk of input as AsyncIterable<Buffer>) {
+      readBytes += chunk.length;
+      yield chunk;
+    }
+  }
   try {
-    let [head, chunks] = await peek(input);
+    let [head, chunks] = await peek(counted());
     if (head[0] === 0x1f && head[1] === 0x8b) [head, chunks] = await peek(pipeline(chunks, createGunzip(), () => {}));
     const decode = decoderFor(encodingOf(head));
     let rest = '';
@@ -44,7 +60,7 @@ export async function* linesOf(
       const lines = text.split(text.includes('\r') ? /[\r\n]/ : '\n');
       lines[0] = rest.length > LONGEST_LINE ? rest : rest + lines[0]!;
       rest = lines.pop()!;
-      onBytes?.(input.bytesRead);
+      onBytes?.(readBytes);
       yield lines;
     }
     yield [rest];

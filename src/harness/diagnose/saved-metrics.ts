@@ -93,7 +93,7 @@ async function answersIn(
   const answers = new Map<string, NamedSample[]>();
   const seen = new Map<string, number>();
   let [first, otherTool]: (string | undefined)[] = [];
-  for await (const lines of linesOf(file, '--metrics', signal)) {
+  for await (const lines of linesOf({ path: file }, '--metrics', signal)) {
     if (first === undefined) otherTool = otherToolText(lines.join('\n'));
     for (const line of lines) {
       first ??= line.trim() || undefined;

@@ -1,7 +1,7 @@
 /** The Kubernetes Job that runs a program on each of several nodes. */
 import { DISTRIBUTIONS, type DistributionId } from '../host/distributions.ts';
 import { LIVE_RATE_PER_S } from '../probe/index.ts';
-import { ROLE_LABELS, roleLabel, type NodeRequirement } from './nodes.ts';
+import { SERVER_TAINTS, roleLabel, type NodeRequirement } from './nodes.ts';
 
 export interface JobOptions {
   readonly name: string;
@@ -63,7 +63,7 @@ export function probeJob(options: JobOptions): object {
         ],
       },
     },
-    tolerations: [...ROLE_LABELS, ...tolerated].map((key) => ({ key, operator: 'Exists' })),
+    tolerations: [...SERVER_TAINTS, ...tolerated].map((key) => ({ key, operator: 'Exists' })),
     initContainers: [
       {
         name: 'cleaner',

@@ -20,6 +20,8 @@ export const roleLabel = (role: string): string => `node-role.kubernetes.io/${ro
 
 /** The most exact first: k3s and RKE2 can have control-plane nodes without etcd. `master` is the name before Kubernetes 1.24. */
 export const ROLE_LABELS = ['etcd', 'control-plane', 'master'].map(roleLabel);
+/** Source: the guides of RKE2 and k3s for high availability, which keep workloads off their servers with the last one. */
+export const SERVER_TAINTS = [...ROLE_LABELS, 'CriticalAddonsOnly'];
 
 /** k3s and RKE2 end their version with their name, as in v1.31.4+k3s1. Undefined for others, whose nodes are like kubeadm's. */
 export function nodeDistribution({ metadata, status }: KubernetesNode): DistributionId | undefined {
@@ -38,7 +40,7 @@ export function unusable(
     return `the node is not ready (${ready?.message ?? 'its kubelet does not report'}): see kubectl describe node ${name}`;
   }
   if (spec.unschedulable === true) return `the node is cordoned: kubectl uncordon ${name}`;
-  const allowed = [...ROLE_LABELS, ...tolerated];
+  const allowed = [...SERVER_TAINTS, ...tolerated];
   const taint = spec.taints?.find(({ key, effect }) => effect !== 'PreferNoSchedule' && !allowed.includes(key));
   return taint && `the node has the taint ${taint.key}: allow it with --tolerate ${taint.key}`;
 }

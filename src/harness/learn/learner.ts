@@ -14,6 +14,8 @@ export interface Reads {
   readonly name: string;
   readonly getsPerS: number;
   readonly listsPerS: number;
+  /** Since 1.34, kube-apiserver counts a kind by listing all its keys. */
+  readonly keyListsPerS?: number;
   readonly countsPerS: number;
 }
 
@@ -132,9 +134,13 @@ export class Learner {
       const included = replaced + (READ_BY_RENEWALS.includes(kind) ? renewalsPerS : 0);
       read('get', readsOf.getsPerS - included, { model: 'get' });
       read('list', readsOf.listsPerS, { model: 'list', page: 500 });
+      read('list-keys', readsOf.keyListsPerS ?? 0, { model: 'list-keys' });
       read('count', readsOf.countsPerS, { model: 'count' });
     }
-    const knownPerS = reads.reduce((sum, one) => sum + one.getsPerS + one.listsPerS + one.countsPerS, 0);
+    const knownPerS = reads.reduce(
+      (sum, one) => sum + one.getsPerS + one.listsPerS + (one.keyListsPerS ?? 0) + one.countsPerS,
+      0,
+    );
     const otherReadsPerS = rangesPerS - Math.max(knownPerS, includedPerS);
     if (otherReadsPerS * durationS >= 1) {
       sources.push({

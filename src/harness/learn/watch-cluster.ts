@@ -7,7 +7,7 @@ import { Learner, type Reads } from './learner.ts';
 import { sum } from '../results/stats/index.ts';
 
 export interface LearnOptions {
-  readonly control: ControlClient;
+  readonly control: Pick<ControlClient, 'range' | 'watch'>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly random: Random;
@@ -80,11 +80,18 @@ export async function learnProfile(options: LearnOptions): Promise<object> {
 
 type Requests = Awaited<ReturnType<typeof apiserverRequests>>;
 
-function readsBetween(before: Requests | undefined, after: Requests | undefined, durationS: number): Reads[] {
+export function readsBetween(before: Requests | undefined, after: Requests | undefined, durationS: number): Reads[] {
   if (before === undefined || after === undefined) return [];
   return [...after].map(([name, counts]) => {
     const perS = (...operations: readonly string[]): number =>
       sum(operations, (one) => (counts.get(one) ?? 0) - (before.get(name)?.get(one) ?? 0)) / durationS;
-    return { name, getsPerS: perS('get'), listsPerS: perS('list'), countsPerS: perS('listWithCount', 'count') };
+    return {
+      name,
+      getsPerS: perS('get'),
+      // Kubernetes 1.37 streams its lists from etcd 3.7. A paged list stands for that.
+      listsPerS: perS('list', 'listStream'),
+      keyListsPerS: perS('listOnlyKeys'),
+      countsPerS: perS('listWithCount', 'count'),
+    };
   });
 }

@@ -7,7 +7,7 @@ import { assertJsonWithinLimits } from '../../common/platform/user-file.ts';
 import type { FioJob } from '../judge/disk/fio.ts';
 import { percentileMs, type FioTimes } from '../judge/disk/fio-times.ts';
 import { objectEnd } from '../results/run/parse.ts';
-import { otherToolText } from './other-tools.ts';
+import { FIO_MARK, otherToolText } from './other-tools.ts';
 
 type Refuse = (why: string) => never;
 
@@ -17,12 +17,28 @@ const CUT_OFF = 'is cut off or damaged: save all that fio prints';
 /** The options that open the file with O_DIRECT, O_SYNC or O_DSYNC. Source: fio(1), "I/O type". */
 const UNBUFFERED = /\b(?:direct=1|buffered=0|sync=(?:1|d?sync))\b/;
 
+/** `head` and `tail` put it before each of several files. */
+const HEADING = /^[ \t]*==> (.{1,300}) <==[ \t]*$/m;
+
 /** All jobs, of which at least one has syncs. `name` stands for the text in errors. Throws UsageError. */
 export function parseFioOutput(output: string, name: string): FioJob[] {
+  const text = stripVTControlCharacters(output).replaceAll('\u00a0', ' ');
+  const [before = '', ...parts] = text.split(HEADING);
+  const sections = parts.flatMap((part, i) => (i % 2 === 0 ? { heading: part, text: parts[i + 1]! } : []));
+  const ofFio = sections.filter((section) => FIO_MARK.test(section.text));
+  if (ofFio.length < 2 || FIO_MARK.test(before)) return jobsIn(text, name);
+  assertWithin(INPUT_LIMITS.fioJobs, ofFio.length, name);
+  const jobs = ofFio.flatMap(({ heading, text }) =>
+    jobsIn(text, `${name}, ${heading},`).map((job) => ({ ...job, heading })),
+  );
+  assertWithin(INPUT_LIMITS.fioJobs, jobs.length, name);
+  return jobs;
+}
+
+function jobsIn(text: string, name: string): FioJob[] {
   const refuse: Refuse = (why) => {
     throw new UsageError(`${name} ${why}`);
   };
-  const text = stripVTControlCharacters(output).replaceAll('\u00a0', ' ');
   if (text.trim() === '') refuse('is empty: see whether fio has run');
   const summaries = summariesIn(text);
   const documents = documentsIn(text, name);

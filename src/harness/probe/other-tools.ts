@@ -2,6 +2,8 @@
 
 const PROBE = 'run etcdmark probe DIRECTORY on that disk';
 
+export const FIO_MARK = /^fio-\d|\(groupid=\d|"fio version"|sync percentiles \(|percentile of (?:the )?fsync/m;
+
 const TOOLS: readonly (readonly [mark: RegExp, name: string, instead: string])[] = [
   [
     /\b(?:PASS|FAIL): (?:Throughput|Slowest request|Stddev)/,
@@ -20,11 +22,7 @@ const TOOLS: readonly (readonly [mark: RegExp, name: string, instead: string])[]
     'Troubleshoot',
     `it has no count of the syncs, so ${PROBE}`,
   ],
-  [
-    /^fio-\d|\(groupid=\d|"fio version"|sync percentiles \(|percentile of (?:the )?fsync/m,
-    'fio',
-    'use etcdmark probe --from-fio',
-  ],
+  [FIO_MARK, 'fio', 'use etcdmark probe --from-fio'],
 ];
 
 /** `is the output of dd: …`, with what to run instead. */

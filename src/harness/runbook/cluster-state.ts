@@ -7,6 +7,7 @@ import {
   type ControlOptions,
 } from '../cluster/control/index.ts';
 import { USUAL_PREFIXES } from '../cluster/key-prefix.ts';
+import { StandInError } from '../cluster/stand-in.ts';
 import { leaderlessMembers } from '../cluster/leaderless.ts';
 import { alarmedMembers, alarmsIn, byName, listMembers, urlOf, type ListedMember } from '../cluster/members.ts';
 import { parseMetrics, sumOf } from '../cluster/metrics/text.ts';
@@ -99,6 +100,7 @@ export async function readCluster(
     const { members, hint, hasQuorum } = await askCluster({ ...connection, ...PATIENT });
     return { ...described(members, settings, given, hint), hasQuorum };
   } catch (error) {
+    if (error instanceof StandInError) throw error;
     const members = await leaderlessMembers(connection, hostTree(), given.dataDirectory);
     if (members === undefined) throw error;
     const states = members.map(({ metrics, ...member }) =>

@@ -4,7 +4,7 @@ import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, errorMessage } from '../../common/base/errors.ts';
 import { connectControl, type ControlClient } from '../cluster/control/index.ts';
-import { fullVolume, type Target } from '../cluster/index.ts';
+import { fullVolume, membersWithMetrics, type Target } from '../cluster/index.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
 import { runResult } from '../report/wording/run/result.ts';
@@ -237,7 +237,7 @@ class ProfileRun {
   private startSampler(startMs: number): Promise<Sampler> {
     const { target, clock } = this.options;
     const monitor = target.kind === 'endpoints' && new ClusterMonitor(this.control, (reason) => this.stopEarly(reason));
-    const members = [...target.members, ...(target.others?.members ?? [])];
+    const members = membersWithMetrics(target);
     return startSampler({
       members: monitor
         ? members.map((one) => ({ ...one, pid: installationAt(hostTree(), one.clientUrl)?.pid }))

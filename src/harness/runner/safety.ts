@@ -17,6 +17,7 @@ import {
 import type { Target } from '../cluster/index.ts';
 import { findKubernetesPrefix, objectRoots } from '../cluster/key-prefix.ts';
 import { alarmsIn, urlOf } from '../cluster/members.ts';
+import { withoutCache } from '../cluster/stand-in.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
 import { countOf, type Warning } from '../results/run/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
@@ -50,7 +51,7 @@ export async function assertSafe(
 }
 
 async function assertNoKubernetes(control: ControlClient, given: string | undefined): Promise<void> {
-  const { prefix, unknown } = await findKubernetesPrefix(control, given);
+  const { prefix, unknown } = await findKubernetesPrefix(withoutCache(control), given);
   const next = 'the load would slow Kubernetes down: add --allow-kubernetes to run anyway';
   if (unknown !== undefined) {
     throw new UsageError(

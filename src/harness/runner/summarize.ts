@@ -1,7 +1,7 @@
 /** Turns everything that was measured into the Run document: totals, phases, steady state, warnings. */
 import { availableParallelism } from 'node:os';
 import { definedOf } from '../../common/base/defined.ts';
-import type { Target } from '../cluster/index.ts';
+import { membersWithMetrics, type Target } from '../cluster/index.ts';
 import { saturation } from '../judge/index.ts';
 import { saturationEvidence } from '../report/wording/load.ts';
 import { combineLatencies } from '../results/histogram.ts';
@@ -110,9 +110,9 @@ export function summarize(measured: Measured): RunParts {
   };
 }
 
-function unseenMembers({ members, others }: Target, log: MemberLog): string[] {
-  const watched = [...members, ...(others?.members ?? [])].map(({ name }) => name);
-  return [...watched.filter((name) => !log.covers(name)), ...(others?.unreachable ?? [])];
+function unseenMembers(target: Target, log: MemberLog): string[] {
+  const watched = membersWithMetrics(target).map(({ name }) => name);
+  return [...watched.filter((name) => !log.covers(name)), ...(target.others?.unreachable ?? [])];
 }
 
 function warningsOf({ target, loads, audit, log, stopReason, isUnfinished = false }: Measured): RunParts['warnings'] {
@@ -187,7 +187,7 @@ function targetInfo(target: Target, log: MemberLog): TargetInfo {
   const quota = Math.max(0, ...[...log.readings.values()].map((list) => list.at(-1)?.values.quotaBytes ?? 0));
   const settings = quota === 0 ? target.settings : { ...target.settings, quotaBackendBytes: quota };
   const { diskModel, diskModelConfidence, diskModelFault, neighbour, volume, fill } = target;
-  const { isQuotaRaised, tls, links, snapshot } = target;
+  const { isQuotaRaised, isBehindProxy, tls, links, snapshot } = target;
   const spawned = target.kind !== 'endpoints';
   return {
     kind: target.kind,
@@ -196,7 +196,7 @@ function targetInfo(target: Target, log: MemberLog): TargetInfo {
     endpoints: [...target.endpoints],
     settings,
     ...definedOf({ diskModel, diskModelConfidence, diskModelFault, neighbour, volume, fill }),
-    ...definedOf({ isQuotaRaised, tls, links, snapshot }),
+    ...definedOf({ isQuotaRaised, isBehindProxy, tls, links, snapshot }),
     ...(spawned ? { colocated: true, cpuCount: availableParallelism() } : {}),
   };
 }

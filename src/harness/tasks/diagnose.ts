@@ -1,6 +1,7 @@
 /** Names what makes or made a cluster slow or change its leader, only by reading. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { controlOptions } from '../cluster/control/index.ts';
+import { StandInError } from '../cluster/stand-in.ts';
 import { readFacts } from '../diagnose/facts.ts';
 import { readLogs } from '../diagnose/log/read-logs.ts';
 import { readSavedMetrics } from '../diagnose/saved-metrics.ts';
@@ -65,18 +66,23 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
       facts = await readFacts(live.members, connection, clock);
       parts.unshift(live);
     } catch (error) {
+      const isStandIn = error instanceof StandInError;
+      if (isStandIn) parts[0] ??= emptyTimeline(clock.wallMs());
       if (parts[0] === undefined || !(error instanceof OperationError)) throw error;
-      const gap = {
-        text: `the cluster cannot be watched: ${error.message}`,
-        next: 'To judge only the past, add --offline',
-      };
-      if (settings.endpoints === undefined)
+      const gap = isStandIn
+        ? { text: error.text, next: error.next }
+        : { text: `the cluster cannot be watched: ${error.message}`, next: 'To judge only the past, add --offline' };
+      if (settings.endpoints === undefined && !isStandIn)
         progress.note('no etcd answers on this machine, so only the past is judged');
       else parts[0] = { ...parts[0], gaps: [...(parts[0].gaps ?? []), gap] };
     }
   }
   const about = { partial: signal.aborted, command: commandText(argv), environment: environmentOf(version) };
   return diagnose(parts, facts, about, limitsOf(args));
+}
+
+function emptyTimeline(nowMs: number): Timeline {
+  return { startedAt: new Date(nowMs).toISOString(), durationS: 0, members: [], samples: [], machine: [] };
 }
 
 /** The timelines of logs, Prometheus and saved metrics: in the order of how well they name the members. */

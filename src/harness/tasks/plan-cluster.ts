@@ -28,6 +28,7 @@ import {
   type PlanOptions,
 } from '../capacity/index.ts';
 import { controlOptions, withControl } from '../cluster/control/index.ts';
+import { findProxies, withoutCache } from '../cluster/stand-in.ts';
 import { modelFromProbe } from '../probe/index.ts';
 import type { LoadObjects, Run, StatedCluster } from '../results/run/index.ts';
 import { loadProfile, loadProfiles, profileNames } from '../profiles/load.ts';
@@ -200,14 +201,18 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
   return withControl(connection, async (control) => {
     progress.update({ phase: 'counting objects', elapsedS: 0 });
     const { members } = await control.memberList({});
+    const [proxy] = await findProxies(control);
+    if (proxy !== undefined)
+      progress.note(`${proxy} is etcd's grpc-proxy, which hides how many members there are: add --members N`);
+    const reader = proxy === undefined ? control : withoutCache(control);
     const { version, dbSize = 0, dbSizeInUse = 0 } = (await control.status({}).catch(() => undefined)) ?? {};
     const present = await presentDatabase(control, connection, clock);
-    const store = await findStore(control, connection.keyPrefix);
+    const store = await findStore(reader, connection.keyPrefix);
     const file = dbSizeInUse > 0 ? { fileBytes: dbSize, inUseBytes: dbSizeInUse } : undefined;
     return {
-      ...(await observeEtcd(control, clock, { store, file, compactEveryS })),
+      ...(await observeEtcd(reader, clock, { store, file, compactEveryS })),
       present,
-      members: members.length,
+      ...(proxy === undefined && { members: members.length }),
       version,
     };
   });

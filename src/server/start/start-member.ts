@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import type { Backend, DefragmentOutcome } from '../../common/base/backend.ts';
 import type { Clock } from '../../common/base/clock.ts';
-import { type Disk, DiskError, type DiskLock } from '../../common/base/disk.ts';
+import type { Disk } from '../../common/base/disk.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import type { Random } from '../../common/base/random.ts';
 import type { DiskModel } from '../../common/disk-models/index.ts';
 import type { Logger } from '../../common/platform/log.ts';
-import { lockByPid } from '../../common/platform/pid-lock.ts';
+import { lockDirectory } from '../../common/platform/pid-lock.ts';
 import { ConnectionLimit } from '../../common/wire/transport/connection-limit.ts';
 import { RAFT_DEFAULTS, RaftNode, type MemberId } from '../raft/index.ts';
 import type { HttpRoute } from '../api/http/client-port.ts';
@@ -71,15 +71,6 @@ export async function startMember(options: StartOptions): Promise<StartedMember>
   }
 }
 
-function lockDataDirectory(disk: Disk, directory: string): DiskLock {
-  try {
-    return disk.lock(directory);
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOLCK') return lockByPid(directory);
-    throw error;
-  }
-}
-
 /** Adds a step to `closing` for everything it opens. */
 async function open(options: StartOptions, closing: ClosingSteps): Promise<StartedMember> {
   const { disk, clock, random, log, diskModel, ownVersion } = options;
@@ -97,7 +88,7 @@ async function open(options: StartOptions, closing: ClosingSteps): Promise<Start
   const databaseDirectory = join(snapDirectory, 'db');
   const walDirectory = config.walDir ?? join(directory, 'wal');
   disk.makeDirectory(snapDirectory);
-  const lock = lockDataDirectory(disk, directory);
+  const lock = lockDirectory(disk, directory);
   closing.add('lock of the data directory', () => lock.release());
 
   // The database and the write-ahead log.

@@ -3,14 +3,23 @@ import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { lockByPid } from '../../../src/common/platform/pid-lock.ts';
+import { DiskError } from '../../../src/common/base/disk.ts';
+import { lockDirectory } from '../../../src/common/platform/pid-lock.ts';
+
+const WITH_FLOCK = { lock: () => ({ release: () => {} }) };
+const WITHOUT_FLOCK = {
+  lock: (path: string) => {
+    throw new DiskError('lock', path, 'ENOLCK');
+  },
+};
+const lockByPid = (path: string) => lockDirectory(WITHOUT_FLOCK, path);
 
 let directory: string;
 beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'pid-lock-'))));
 afterEach(() => rmSync(directory, { recursive: true }));
 
-function markOf(pid: number): string {
-  const file = join(directory, `locked-by-${pid}`);
+function markOf(pid: number, ending = ''): string {
+  const file = join(directory, `locked-by-${pid}${ending}`);
   writeFileSync(file, '');
   return file;
 }
@@ -38,4 +47,19 @@ it.each([
   writeFileSync(join(directory, 'wal'), '');
   lockByPid(directory).release();
   expect(readdirSync(directory)).toEqual(['wal']);
+});
+
+it.each([
+  ['with flock by one without', WITH_FLOCK, ''],
+  ['without flock by one with', WITHOUT_FLOCK, '.flock'],
+])('is refused to a process %s', (_, disk, ending) => {
+  markOf(process.ppid, ending);
+  expect(() => lockDirectory(disk, directory)).toThrow(`process ${process.ppid} uses it`);
+});
+
+it('is taken over with flock from a killed process whose PID is in use again', () => {
+  markOf(process.ppid, '.flock');
+  const lock = lockDirectory(WITH_FLOCK, directory);
+  expect(readdirSync(directory)).toEqual([`locked-by-${process.pid}.flock`]);
+  lock.release();
 });

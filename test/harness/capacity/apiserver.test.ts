@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { observedInMetrics } from '../../../src/harness/capacity/apiserver.ts';
-import { resourceOfPath } from '../../../src/harness/capacity/resources.ts';
+import { resourceOfPath } from '../../../src/harness/cluster/resources.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { runCli } from '../../support/cli.ts';
 import { fileSaver, planned } from './planned.ts';

@@ -83,7 +83,7 @@ describe('a backup', () => {
     ...times(100, () => ['/registry/leases/kube-system/leader', json(['scheduler'])]),
     ...times(3, (i) => [`/registry/secrets/ci/s-${i}`, Buffer.from(`k8s:enc:kms:v2:${SECRET}`)]),
     ['/registry/secrets/ci/s-0'],
-    ...times(2, () => [`/registry/oauth.io/accesstokens/${SECRET}`, json(['oauth'])]),
+    ...times(2, () => [`/registry/dex.coreos.com/authcodes/dex/${SECRET}`, json(['oauth'])]),
     ...times(2, () => [`/vault/${SECRET}`, json(['vault'])]),
   ];
 
@@ -98,7 +98,7 @@ describe('a backup', () => {
       namespace: { name: 'ci', bytes: 32 * versionBytes },
       writer: 'tekton',
     });
-    expect(namespaces.map(({ name, count }) => `${name} ${count}`)).toEqual(['ci 3', 'kube-system 1', 'other 40']);
+    expect(namespaces.map(({ name, count }) => `${name} ${count}`)).toEqual(['ci 3', 'kube-system 1', 'other 40', 'dex 1']);
     expect(rewritten.slice(0, 2)).toMatchObject([
       { namespace: 'ci', name: 'build', writes: 32, writer: 'tekton' },
       { kind: 'leases', name: 'leader', writes: 100, writer: 'scheduler' },
@@ -132,7 +132,34 @@ describe('a backup', () => {
     expect(contents!.rewritten[0]).toMatchObject({ name: 'late', writes: 9 });
   });
 
-  it('of another program has kinds, but no names', async () => {
+  it.each<[string, (i: number) => Write]>([
+    ['a token of OpenShift', () => [`/openshift.io/oauth/accesstokens/${SECRET}`, protobuf([['oauth', 1]])]],
+    ['a Secret', () => [`/registry/secrets/a/${SECRET}`, protobuf([['pinniped', 1]])]],
+    ['a session below /registry', () => [`/registry/sessions/${SECRET}`, Buffer.from('{"user":1}')]],
+    ['a directory below /registry', (i) => [`/registry/${SECRET}/${i}`, Buffer.from('1')]],
+    ['a directory of another program', (i) => [`/sessions/${SECRET}${i}/user`, Buffer.from('1')]],
+    ['a foreign key among pods', (i) => [`/registry/pods/${i ? SECRET : 'a'}/b`, i ? Buffer.from('1') : json(['x'])]],
+  ])('does not name %s', async (_, write) => {
+    const plan = await planned('--snapshot', backupOf(times(4, write)), '--disk=gp3');
+    expect(JSON.stringify(plan)).not.toContain(SECRET);
+    expect(plan.contents!.liveBytes).toBeGreaterThan(0);
+  });
+
+  it('reads keys as UTF-8, and the kinds of OpenShift as oc names them', async () => {
+    const name = Buffer.from('zespół-管理者').toString('latin1');
+    const writes = [`/kubernetes.io/clusterrolebindings/${name}`, '/openshift.io/oauth/accesstokens/a'];
+    const { contents } = await planned(
+      '--snapshot',
+      backupOf(times(6, (i) => [writes[i % 2]!, json(['x'])])),
+      '--disk=gp3',
+    );
+    expect(contents!.rewritten.map(({ kind, name }) => [kind, name]).sort()).toEqual([
+      ['clusterrolebindings', 'zespół-管理者'],
+      ['oauthaccesstokens', undefined],
+    ]);
+  });
+
+  it('of a known program has kinds, but no names', async () => {
     const { contents } = await planned(
       '--snapshot',
       backupOf(times(5, () => [`/service/pg/${SECRET}`, json(['x'])])),

@@ -1,6 +1,8 @@
 /** The overhead of bbolt's pages, against files that etcd 3.6.16 wrote. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
+import { usualCluster } from '../../../src/harness/capacity/cluster.ts';
+import { overheadOf } from '../../../src/harness/capacity/needs.ts';
 import { pageUse, type WrittenKind } from '../../../src/harness/capacity/pages.ts';
 
 /** As test/bench/support/capacity-run.mjs writes it: the key has 24 bytes besides the name of the kind. */
@@ -40,4 +42,12 @@ describe('pageUse', () => {
   it('is higher if each commit has one write, because bbolt then fills leaves less', () => {
     expect(overhead([kind('configmaps', 1_000, 1_000, 1)], 600, false)).toBeGreaterThan(1.6);
   });
+});
+
+it('gives the overhead that plans take for a usual cluster without simulating it', () => {
+  const usual = { ...usualCluster({ nodes: 7, pods: 90, eventTtlS: 3600 }), members: 3, compactEveryS: 300 };
+  const stored = overheadOf(usual);
+  const simulated = overheadOf({ ...usual, mix: [...usual.mix!] });
+  expect(stored.pages).toEqual(simulated.pages);
+  expect(stored.file.value).toBeCloseTo(simulated.file.value, 9);
 });

@@ -62,3 +62,11 @@ it('warns of commits of 40 ms on any member, and fails them with --strict-commit
   expect(usual!.stdout.replaceAll(/\s+/g, ' ')).toMatch(/commit p99 of \S*committing: .* For faster commits, raise/);
   expect(strict!.stdout.replaceAll(/\s+/g, ' ')).toContain('1% of its database commits take over 32 ms');
 });
+
+it('takes the commits of a file without an uptime for its time, and notes a few slow syncs', async () => {
+  const text = caseText('metrics-young-member.txt');
+  const { cause, evidence } = await fromFiles('metrics', text);
+  expect([cause, evidence.join()]).toEqual(['none', expect.stringContaining('the longest over 128 ms')]);
+  const withFewCommits = text.replaceAll(/(backend_commit.*) 48[01]$/gm, '$1 40');
+  expect((await fromFiles('metrics', withFewCommits)).cause).toBe('unknown');
+});

@@ -20,6 +20,7 @@ const CASES: [name: string, cause: string, text: RegExp][] = [
   ['log-k0s.log', 'disk', /node-1 .* 3 WAL syncs .* the longest 2.9 s/],
   ['log-export.csv', 'disk', /3 WAL syncs .* the longest 2.9 s/],
   ['log-wal-damaged.log', 'corrupt', /^The WAL of m1 is corrupt/],
+  ['log-slow-lists.log', 'clients', /the lists of scans.example.org are large/],
   ['log-renamed-fields.log', 'network', /m-0 could not reach/],
 ];
 
@@ -197,4 +198,18 @@ it.each(['etcd-1  | ', 'Mar  4 10:00:09 node-1 k3s[7]: ', `${TIME} `])(
 it('is no pass if a container of etcd wrote only what was not understood', async () => {
   const log = `${caseText('log-sections-healthy.log')}==> etcd [9f] <==\nexec /usr/bin/etcd: exec format error\n`;
   expect((await fromFiles('log', log)).text).toMatch(/^Inconclusive: etcd \[9f\] .* exec format error/);
+});
+
+it.each([
+  ['/registry/pods/web/shop-0', '/registry/pods/web/shop-0'],
+  ['/registry/pods0', '/registry/pods0'],
+  ['/openshift.io/oauth/accesstokens/hunter2', '/openshift.io/oauth/accesstokens/…'],
+  ['/registry/secrets/web/hunter2', '/registry/secrets/…'],
+  ['/sessions/hunter2/user', '/sessions/…'],
+  ['hunter2', '…'],
+])('quotes a slow request for %s as one for %s', async (key, shown) => {
+  const slow = zap(1, 'apply request took too long', { level: 'warn', took: '2s', request: `key:"${key}" limit:1` });
+  const diagnosis = await fromFiles('log', slow);
+  expect(diagnosis.log!.slowRequests.longest).toBe(`key:"${shown}" limit:1`);
+  expect(JSON.stringify(diagnosis)).not.toContain('hunter2');
 });

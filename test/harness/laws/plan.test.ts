@@ -130,7 +130,7 @@ law('the jobs that are said to fit do, and a tenth more do not', async (cluster)
 
 law('a run and a plan give the same settings', async (cluster) => {
   const peerRttMs = cluster.nodes;
-  const { settings } = await planOf(cluster, { peerRttMs });
+  const { settings } = await planOf(cluster, { peerRttMs: `${peerRttMs}ms` });
   const values = (all: typeof settings) => all.slice(0, 3).map(({ setting, recommended }) => [setting, recommended]);
   expect(values(runOf(cluster, peerRttMs).recommendations)).toEqual(values(settings));
 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import type { Observed } from '../../../src/harness/capacity/index.ts';
 import { Learner } from '../../../src/harness/learn/learner.ts';
-import { learnProfile, type LearnOptions } from '../../../src/harness/learn/watch-cluster.ts';
+import { learnProfile, type LearnOptions, readsBetween } from '../../../src/harness/learn/watch-cluster.ts';
 import { keyspaceOf, parseProfile } from '../../../src/harness/workload/index.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 
@@ -167,4 +167,18 @@ describe('learnProfile', () => {
     expect(text).not.toContain(SECRET);
     expect(text).not.toContain(value.toString('base64').slice(0, 12));
   });
+});
+
+it('counts the streamed lists and the lists of keys of new Kubernetes', () => {
+  const counted = (lists: number) =>
+    new Map([
+      [
+        'pods',
+        new Map([
+          ['listStream', lists],
+          ['listOnlyKeys', 2 * lists],
+        ]),
+      ],
+    ]);
+  expect(readsBetween(counted(10), counted(70), 60)).toMatchObject([{ name: 'pods', listsPerS: 1, keyListsPerS: 2 }]);
 });

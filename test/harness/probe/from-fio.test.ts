@@ -1,10 +1,11 @@
 /** fio 3.33 printed fio-text-and-json.txt. The other files were written in fio's formats. */
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { fioResults } from '../../../src/harness/report/wording/fio.ts';
 import { parseFioOutput, WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
@@ -131,4 +132,14 @@ it('never passes a damaged result of a bad run, and names the file if it refuses
     },
   );
   fc.assert(property, { numRuns: 3000, seed: 1 });
+});
+
+it('keeps the names and figures of several results of etcd-perf, also of equal ones', async () => {
+  const result = (name: string, ns: number) => `==> ${name} <==\r\n99th percentile of fsync is ${ns} ns\r\n\r\n`;
+  const folder = mkdtempSync(join(tmpdir(), 'etcd-perf-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, 'all.txt'), result('a.txt', 3784704) + result('b.txt', 232448) + result('c.txt', 232448));
+  const { stdout } = await runCli(['probe', '--from-fio', join(folder, 'all.txt'), '--details']);
+  expect(stdout).toMatch(/b.txt +WAL fsync p99 232 µs.*c.txt +WAL fsync p99 232 µs.*a.txt +WAL fsync p99 3.78 ms/s);
+  expect(stdout).not.toContain(' 0 ms');
 });

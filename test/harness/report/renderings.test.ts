@@ -130,7 +130,7 @@ describe('a gate', () => {
       { metric: 'total.ratePerS', verdict: 'inconclusive', text: 'too few pairs' },
       { metric: 'total.responseMs.p50', verdict: 'pass', text: 'not worse' },
     ],
-  } as const;
+  } as unknown as Parameters<typeof renderJUnit>[0];
 
   it('is a JUnit test suite with a case for each metric', () => {
     const xml = renderJUnit(judgement);

@@ -3,11 +3,11 @@ import type { KeyValue } from '../../../common/api/index.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Contents } from '../document.ts';
-import { resourceOfPath } from '../resources.ts';
+import { resourceOfPath } from '../../cluster/resources.ts';
 import { placeOfKey, type Store } from '../store.ts';
 import { countIn, fullestNamespaces, namespacesIn } from './namespaces.ts';
 import { bytesOf, contentsOf, type KindUse, largest } from './summary.ts';
-import { type Tally, useIn } from './tally.ts';
+import { noteValue, type Tally, useIn } from './tally.ts';
 import { isEncrypted } from './writer.ts';
 
 /** Only so many kinds are counted by namespace. */
@@ -29,7 +29,9 @@ export function addToSample(sample: Sample, { key, value }: KeyValue, store: Sto
   sample.keyBytes += key.length;
   sample.encrypted += Number(isEncrypted(value));
   sample.hasNamespaces ||= placeOfKey(key, store).namespace !== undefined;
-  if (store.isKubernetes) tally.kindOf(kind).writers.add(value, Number.EPSILON);
+  if (!store.isKubernetes) return;
+  noteValue(tally.kindOf(kind), value);
+  tally.kindOf(kind).writers.add(value, Number.EPSILON);
 }
 
 export interface Seen {
@@ -74,6 +76,7 @@ export async function runningContents(
       historyBytes: historyFactor * bytesOf(written),
       encrypted: Math.round(sampled(sample, ({ encrypted }) => encrypted)),
       namespaces: new Map(),
+      hasOnlyObjects: written.hasOnlyObjects,
       writers: written.writers,
     });
   }

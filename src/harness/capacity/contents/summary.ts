@@ -16,12 +16,12 @@ interface File extends Pick<Contents, 'fileBytes' | 'freeBytes' | 'watchedS' | '
 
 export function contentsOf(all: ReadonlyMap<string, KindUse>, { isKubernetes, isCompacted, ...file }: File): Contents {
   const namespaces = new Map<string, Use>();
-  for (const [name, use] of [...all.values()].flatMap((kind) => [...kind.namespaces])) {
+  for (const [name, use] of [...all.values()].flatMap((kind) => [...namespacesOf(kind)])) {
     const whole = useIn(namespaces, name);
     for (const figure of ['count', 'liveBytes', 'historyBytes'] as const) whole[figure] += use[figure];
   }
   const kinds = largest(all).map(([name, { count, liveBytes, historyBytes, ...kind }]) => {
-    const [first] = largest(kind.namespaces);
+    const [first] = largest(namespacesOf(kind));
     const namespace = first && { name: first[0], bytes: bytesOf(first[1]) };
     return { name, count, liveBytes, historyBytes, namespace, writer: kind.writers.main() };
   });
@@ -35,6 +35,10 @@ export function contentsOf(all: ReadonlyMap<string, KindUse>, { isKubernetes, is
     namespaces: largest(namespaces).map(([name, use]) => ({ name, ...use })),
     remedies: remediesForFile({ ...file, ...totals, kinds, isKubernetes, isCompacted }),
   };
+}
+
+function namespacesOf(kind: Pick<KindUse, 'hasOnlyObjects' | 'namespaces'>): ReadonlyMap<string, Use> {
+  return kind.hasOnlyObjects ? kind.namespaces : new Map();
 }
 
 export function bytesOf({ liveBytes, historyBytes }: Use): number {

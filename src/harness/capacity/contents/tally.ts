@@ -1,9 +1,10 @@
 /** Adds up writes in their order, by kind and by namespace: what is still live, what became history, and which objects were rewritten most. */
 import type { ByteString } from '../../../common/base/bytes.ts';
+import { hasHarmlessNames } from '../../cluster/resources.ts';
 import type { Contents } from '../document.ts';
 import { placeOfKey, type Place, type Store } from '../store.ts';
 import { KeyTable } from './key-table.ts';
-import { isEncrypted, Writers } from './writer.ts';
+import { isEncrypted, isObject, Writers } from './writer.ts';
 
 /** Bytes are those of keys and values. */
 export interface Use {
@@ -16,6 +17,8 @@ export interface KindTally extends Use {
   /** Of the live objects. */
   valueBytes: number;
   encrypted: number;
+  /** Whether all values that were seen are objects of Kubernetes. Only then the parts of its keys are namespaces and names. */
+  hasOnlyObjects?: boolean | undefined;
   readonly namespaces: Map<string, Use>;
   readonly writers: Writers;
 }
@@ -30,8 +33,6 @@ interface Rewritten {
 const MOST_REWRITTEN = 10;
 /** Enough to tell the controller of an object from those who wrote it once. */
 const MOST_VALUES_OF_OBJECT = 20;
-/** The name of a token can be the token. Source: OpenShift before 4.6, oauthaccesstokens. */
-const SECRET_NAMES = /token/i;
 
 export class Tally {
   readonly kinds = new Map<string, KindTally>();
@@ -77,6 +78,7 @@ export class Tally {
     kind.encrypted += (after & 1) - (before & 1);
     numbers[0] = after;
     if (value === undefined || !this.#store.isKubernetes) return place.kind;
+    noteValue(kind, value);
     this.#unreadBytes += newBytes;
     if (this.#unreadBytes >= this.#strideBytes) {
       const restBytes = this.#unreadBytes % this.#strideBytes || 0;
@@ -104,14 +106,19 @@ export class Tally {
   /** Those with the most bytes first. */
   rewritten(): Contents['rewritten'] {
     return [...this.#rewritten.values()]
+      .filter(({ place }) => this.kindOf(place.kind).hasOnlyObjects)
       .sort((a, b) => rewrittenBytes(b) - rewrittenBytes(a))
       .map(({ place: { name, ...place }, writers, ...figures }) => ({
         ...place,
-        name: SECRET_NAMES.test(place.kind) ? undefined : name,
+        name: hasHarmlessNames(place.kind) ? name : undefined,
         ...figures,
         writer: writers.main(),
       }));
   }
+}
+
+export function noteValue(kind: KindTally, value: Uint8Array): void {
+  kind.hasOnlyObjects = kind.hasOnlyObjects !== false && isObject(value);
 }
 
 export function useIn(uses: Map<string, Use>, name: string): Use {

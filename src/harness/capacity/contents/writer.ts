@@ -7,7 +7,9 @@ import { z } from 'zod';
 import { Reader } from '../../../common/api/protobuf.ts';
 import { byteStringFrom } from '../../../common/base/bytes.ts';
 
-const PREFIXES = { protobuf: 'k8s\0', json: '{', encrypted: 'k8s:enc:' };
+const PREFIXES = { protobuf: 'k8s\0', json: '{', encrypted: 'k8s:enc:', cbor: '\xd9\xd9\xf7' };
+/** kube-apiserver writes the keys of JSON in order, so these come early. */
+const JSON_HEAD = { bytes: 200, pattern: /^\{.*"(?:apiVersion|managedFields)":/s };
 const FIELDS = { raw: 2, metadata: 1, managedFields: 17, manager: 1, time: 4, seconds: 1 };
 const LENGTH_DELIMITED = 2;
 /** kube-apiserver accepts no other name. */
@@ -28,6 +30,13 @@ function startsWith(value: Uint8Array, prefix: string): boolean {
 
 export function isEncrypted(value: Uint8Array): boolean {
   return startsWith(value, PREFIXES.encrypted);
+}
+
+/** Whether kube-apiserver wrote this value. */
+export function isObject(value: Uint8Array): boolean {
+  const head = byteStringFrom(value, 0, Math.min(value.length, JSON_HEAD.bytes));
+  const { protobuf, encrypted, cbor } = PREFIXES;
+  return [protobuf, encrypted, cbor].some((prefix) => head.startsWith(prefix)) || JSON_HEAD.pattern.test(head);
 }
 
 /** Times have whole seconds, so there can be several. Empty if the value does not tell. */

@@ -3,6 +3,7 @@ import { stringify } from 'yaml';
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
 import { EXIT } from '../../../common/platform/process.ts';
+import { withoutCache } from '../../cluster/stand-in.ts';
 import { startTarget } from '../../cluster/index.ts';
 import { controlOptions, withControl } from '../../cluster/control/index.ts';
 import { COUNTERS } from '../../cluster/metrics/names.ts';
@@ -43,7 +44,15 @@ export const learnCommand = defineCommand({
     // Checks that all endpoints are those of an etcd.
     const { members } = await startTarget({ kind: 'endpoints', connection }, { clock, signal });
 
+    const proxy = members.find(({ isProxy }) => isProxy);
+    if (proxy !== undefined && apiserver === undefined) {
+      stderr.write(
+        `${proxy.name} is etcd's grpc-proxy, so the profile will have no reads: name the members, or add --apiserver.\n`,
+      );
+    }
+
     const rangesServed = async (): Promise<number | undefined> => {
+      if (proxy !== undefined) return undefined;
       const counts = await Promise.all(
         members.map(async ({ metricsUrl }) => {
           const served =
@@ -65,7 +74,7 @@ export const learnCommand = defineCommand({
       progress.plan([counting, watching]);
       progress.begin(counting);
       const profile = await learnProfile({
-        control,
+        control: proxy === undefined ? control : withoutCache(control),
         clock,
         signal,
         random: seededRandom(1),

@@ -28,6 +28,12 @@ interface Reporter {
   readonly isRough: boolean;
 }
 
+interface Span {
+  readonly writer: number;
+  fromMs: number;
+  toMs: number;
+}
+
 /** Further ones count as the last, so that the tally stays bounded. */
 const MOST_REPORTERS = 500;
 
@@ -37,6 +43,9 @@ export class Collection {
   lines = 0;
   fromMs = Infinity;
   toMs = -Infinity;
+  /** From the first to the last line of each member in each file. */
+  readonly spans: Span[] = [];
+  readonly #openSpans = new Map<Writer, Span & { readonly file: string }>();
   readonly #period: Period;
   readonly #seen = new SeenLines(2 ** 19);
   readonly #seenReports = new SeenLines(2 ** 14);
@@ -56,7 +65,7 @@ export class Collection {
     if (!this.#isInPeriod(atMs)) return undefined;
     const writer = this.writers.of(whence, identityOf(entry));
     writer.lines++;
-    if (atMs !== UNDATED_MS) writer.firstMs = Math.min(writer.firstMs, atMs);
+    if (atMs !== UNDATED_MS) this.#extendSpan(writer, whence.file, atMs);
     const first = firstWriterOf(this.#seen, line, writer.index, (other) => this.writers.canBeSame(writer, other));
     if (first !== undefined) {
       writer.repeated.set(first, (writer.repeated.get(first) ?? 0) + 1);
@@ -114,6 +123,18 @@ export class Collection {
       return [{ ...counted, writer: this.writers.nearestTo(whence).index, fromMs, toMs }];
     });
     return [...this.#own.all(), ...reports];
+  }
+
+  #extendSpan(writer: Writer, file: string, atMs: number): void {
+    writer.firstMs = Math.min(writer.firstMs, atMs);
+    let span = this.#openSpans.get(writer);
+    if (span?.file !== file) {
+      span = { writer: writer.index, file, fromMs: atMs, toMs: atMs };
+      this.#openSpans.set(writer, span);
+      this.spans.push(span);
+    }
+    span.fromMs = Math.min(span.fromMs, atMs);
+    span.toMs = Math.max(span.toMs, atMs);
   }
 
   #isInPeriod(atMs: number): boolean {

@@ -1,5 +1,6 @@
 /** What etcd's messages mean. Source: etcd 3.4 to 3.7, in etcdserver, rafthttp, wal, mvcc and embed, and its Raft library. */
 import { parseGoDurationMs } from '../../../common/base/duration.ts';
+import { describeKey } from '../../cluster/kinds.ts';
 import { distributionOf, type DistributionId } from '../../host/distributions.ts';
 import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
 import { textOf } from './fields.ts';
@@ -149,16 +150,22 @@ export function endOf(text: string, isAtStart: boolean): Happening | undefined {
 /** Assumed: a page of 500 Kubernetes objects is smaller. */
 const LARGE_READ_BYTES = 10 * 2 ** 20;
 
+/** A cut line can end within a key. */
+const KEY = /\b(key|range_end):"((?:[^"\\]|\\.)*)"?/g;
+
 function slowRequest({ fields, message }: Entry, found: RegExpExecArray): Happening {
   const bytes = Number(
     /range_response_count:\d+ size:(\d{1,15})/.exec(textOf(fields['response']) ?? message)?.[1] ?? 0,
   );
+  const request =
+    textOf(fields['request']) ?? /request "(.*?)" (?:with result|took)/.exec(message)?.[1]?.replaceAll('\\"', '"');
+  const [first] = request?.matchAll(KEY) ?? [];
   return {
     kind: bytes >= LARGE_READ_BYTES ? 'large-read' : 'slow-request',
     ms: msOf(fields['took'] ?? found[1] ?? found[2]),
     bytes,
-    text:
-      textOf(fields['request']) ?? /request "(.*?)" (?:with result|took)/.exec(message)?.[1]?.replaceAll('\\"', '"'),
+    resource: first && describeKey(first[2]!).resource,
+    text: request?.replace(KEY, (_, field: string, key: string) => `${field}:"${describeKey(key).shown}"`),
   };
 }
 

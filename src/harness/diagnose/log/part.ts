@@ -150,7 +150,8 @@ export class Part {
   }
 
   #whenceOf({ origin, program }: Unwrapped): Whence {
-    return (origin ?? program) === undefined ? this.#whence : { ...this.#whence, origin, runBy: rancherOf(program) };
+    if ((origin ?? program) === undefined) return this.#whence;
+    return { ...this.#whence, origin, runBy: rancherOf(program) ?? this.#whence.runBy };
   }
 
   #passWaiting(key: string, stream: Stream, nextMs: number): void {

@@ -1,6 +1,5 @@
 /** Turns the logs of members, and files and folders that hold them among others, into a timeline. */
-import { statSync } from 'node:fs';
-import { basename, relative, resolve } from 'node:path';
+import { basename, relative } from 'node:path';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
 import { excerptOf } from '../../../common/base/excerpt.ts';
@@ -10,8 +9,9 @@ import type { Gap, Timeline } from '../../results/diagnosis/timeline.ts';
 import { otherToolText } from '../../probe/index.ts';
 import { countOf } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import { filesAt, linesOf } from '../lines.ts';
+import { linesOf } from '../lines.ts';
 import { Collection } from './collection.ts';
+import { type LogFile, withLogFiles } from './log-files.ts';
 import { Part } from './part.ts';
 import { placeOf, podOf } from './writers.ts';
 
@@ -27,12 +27,6 @@ interface LogOptions {
   readonly onEmpty?: ((file: string) => void) | undefined;
 }
 
-interface LogFile {
-  readonly path: string;
-  /** What the user gave: the file itself, or a folder above it. */
-  readonly given: string;
-}
-
 interface ReadFile extends LogFile {
   /** Undefined if it is empty. */
   first: string | undefined;
@@ -46,18 +40,24 @@ interface ReadFile extends LogFile {
 const HEADING = /^(?:\* )?==> (.{1,300}) <==\s*$|^==== START logs for container (\S{1,253} of pod \S{1,506}) ====/;
 
 /** Undefined if all logs are empty, and may be. Throws UsageError for a file or folder without a log of etcd. */
-export async function readLogs(paths: readonly string[], options: LogOptions): Promise<Timeline | undefined> {
+export function readLogs(paths: readonly string[], options: LogOptions): Promise<Timeline | undefined> {
+  return withLogFiles(paths, (files) => readFiles(paths, files, options));
+}
+
+async function readFiles(
+  paths: readonly string[],
+  files: readonly LogFile[],
+  options: LogOptions,
+): Promise<Timeline | undefined> {
   const { period, nowMs, signal, onProgress, onEmpty } = options;
-  const listed = paths.flatMap((given) => filesAt(given, '--log').map((path) => ({ path, given })));
-  const files = [...new Map(listed.map((file) => [resolve(file.path), file])).values()];
-  const sizes = files.map(({ path }) => (path === '-' ? 0 : statSync(path).size));
-  const [found, totalBytes] = [new Collection(period), sum(sizes)];
+  const found = new Collection(period);
+  const totalBytes = sum(files, ({ sizeBytes }) => sizeBytes);
   const read: ReadFile[] = [];
   let doneBytes = 0;
-  for (const [i, file] of files.entries()) {
+  for (const file of files) {
     if (signal.aborted) break;
     read.push(await readLog(file, found, options, (bytes) => onProgress((doneBytes + bytes) / totalBytes)));
-    doneBytes += sizes[i]!;
+    doneBytes += file.sizeBytes;
   }
   if (!signal.aborted) {
     for (const given of paths) {
@@ -95,6 +95,11 @@ export async function readLogs(paths: readonly string[], options: LogOptions): P
       endT: secondOf(times.toMs),
       count,
     })),
+    seen: found.spans.map(({ writer, ...times }) => ({
+      member: members[writer]!.name,
+      t: secondOf(times.fromMs),
+      endT: secondOf(times.toMs),
+    })),
     logLines: lines,
     usedLogs: read.flatMap(({ used }) => used),
     sources: [sourceText(lines, read)],
@@ -121,7 +126,7 @@ function assertHasEtcd(given: string, files: readonly ReadFile[], onEmpty: LogOp
     files.find((file) => file.hint !== undefined)?.hint ??
     (/^(# (HELP|TYPE) |etcd_\w+[{ ])/.test(first)
       ? 'use --metrics for it'
-      : 'give what a member wrote, as text or gzip');
+      : 'give what a member wrote, as text, gzip or zip');
   throw new UsageError(
     files[0]!.path === given
       ? `--log ${given} is not a log of etcd: ${hint}. Its first line is: ${excerptOf(first)}`
@@ -135,11 +140,12 @@ async function readLog(
   { nowMs, signal }: LogOptions,
   onBytes: (readBytes: number) => void,
 ): Promise<ReadFile> {
-  const { path, given } = file;
+  const { path, given, node } = file;
   const read: ReadFile = { ...file, first: undefined, used: [], gaps: [] };
   let section: string | undefined;
-  let isOfEtcd = podOf(path) !== undefined;
-  let part = new Part({ file: path, place: placeOf(path) }, path === given || isOfEtcd, found, nowMs);
+  let isOfEtcd = podOf(path) !== undefined || (node !== undefined && basename(path) === 'etcd.log');
+  const ofNode = node === undefined ? {} : ({ node, runBy: 'talos' } as const);
+  let part = new Part({ file: path, place: placeOf(path), ...ofNode }, path === given || isOfEtcd, found, nowMs);
   let first: string | undefined;
   const endPart = (): void => {
     part.end();
@@ -157,7 +163,7 @@ async function readLog(
     const text = `${path} has lines that are cut or were not understood, such as: ${excerptOf(damaged)}`;
     read.gaps.push({ text, next: 'Save the log again, whole and without a pager' });
   };
-  for await (const lines of linesOf(path, '--log', signal, onBytes)) {
+  for await (const lines of linesOf(file, '--log', signal, onBytes)) {
     if (read.first === undefined && path === given) read.hint = otherToolText(lines.join('\n'))?.replace(/^/, 'it ');
     for (const line of lines) {
       read.first ??= line.trim() || undefined;

@@ -13,7 +13,9 @@ export interface Whence {
   readonly place: string;
   /** The host or pod that the line names. */
   readonly origin?: string | undefined;
-  /** As the name of the program tells. */
+  /** The node whose folder holds the file. */
+  readonly node?: string | undefined;
+  /** As the name of the program or the folder tells. */
   readonly runBy?: DistributionId | undefined;
 }
 
@@ -36,19 +38,19 @@ export class Writers {
   /** Most lines do not say who wrote them: they belong to the last one that did in this place. */
   of(whence: Whence, identity: Identity): Writer {
     const { id, name, version, electionMs, heartbeatMs } = identity;
-    const { file, origin, place } = whence;
+    const key = keyOf(whence);
     const fits = (one: Writer): boolean => agree(one.id, id) && agree(one.name, name);
-    let writer = this.#current.get(origin ?? place);
+    let writer = this.#current.get(key);
     if (writer === undefined || !fits(writer)) {
-      writer = this.#all.find((one) => (one.origin ?? one.place) === (origin ?? place) && fits(one));
+      writer = this.#all.find((one) => keyOf(one) === key && fits(one));
       if (writer === undefined) {
         writer = { ...whence, index: this.#all.length, firstMs: Infinity, lines: 0, repeated: new Map() };
         this.#all.push(writer);
       }
       if (writer.index >= MOST_WRITERS) {
-        throw new UsageError(`--log ${file} makes over ${MOST_WRITERS} members: give the logs of one cluster`);
+        throw new UsageError(`--log ${whence.file} makes over ${MOST_WRITERS} members: give the logs of one cluster`);
       }
-      this.#current.set(origin ?? place, writer);
+      this.#current.set(key, writer);
     }
     writer.id ??= id;
     writer.name ??= name;
@@ -64,11 +66,17 @@ export class Writers {
   /** Whether nothing so far tells the two apart. */
   canBeSame(a: Writer, index: number): boolean {
     const b = this.#all[index]!;
-    return agree(a.id, b.id) && agree(a.name, b.name) && (a.file !== b.file || agree(a.origin, b.origin));
+    return (
+      agree(a.id, b.id) &&
+      agree(a.name, b.name) &&
+      agree(a.node, b.node) &&
+      (a.file !== b.file || agree(a.origin, b.origin))
+    );
   }
 
   /** The member that another program speaks of: that of its host, or else the one whose file is nearest. */
   nearestTo(whence: Whence): Writer {
+    if (whence.node !== undefined) return this.of(whence, {});
     const { file, origin, runBy } = whence;
     const shared = (path: string): number => [...`${file}\0`].findIndex((char, i) => char !== path[i]);
     const hostsOf = (one: Writer): unknown[] => [
@@ -105,7 +113,7 @@ export class Writers {
       const same = this.#all.filter(({ index }) => firsts[index] === firsts[writer.index]);
       const told = <Key extends keyof Identity>(key: Key): Identity[Key] => same.findLast((one) => one[key])?.[key];
       const [id, place] = [told('id'), writer.origin ?? writer.place];
-      const names = [told('name'), basename(place), id, place];
+      const names = [same.find(({ node }) => node)?.node, told('name'), basename(place), id, place];
       const distribution = told('distribution');
       const dataDirectory = told('dataDirectory') ?? (distribution && DISTRIBUTIONS[distribution].dataDirectory);
       const firstMs = Math.min(...same.map((one) => one.firstMs));
@@ -133,6 +141,10 @@ export class Writers {
     const repeated = writer.repeated.get(earlier.index) ?? 0;
     return 2 * repeated > Math.min(writer.lines, earlier.lines) && this.canBeSame(writer, earlier.index);
   }
+}
+
+function keyOf({ node, origin, place }: Whence): string {
+  return node ?? origin ?? place;
 }
 
 function agree(a: string | undefined, b: string | undefined): boolean {

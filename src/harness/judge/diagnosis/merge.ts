@@ -1,6 +1,7 @@
 /** Makes one timeline of those of several sources. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import { sum } from '../../results/stats/index.ts';
+import { seenTimes } from './coverage.ts';
 import { withoutPlanned } from './planned.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
@@ -22,6 +23,7 @@ export function mergeTimelines(parts: readonly Timeline[]): Timeline {
       endS: shiftS + part.durationS,
       samples: part.samples.map(move),
       events: (part.events ?? []).map((event) => ({ ...move(event), endT: event.endT + shiftS })),
+      seen: seenTimes(part).map((time) => ({ ...move(time), endT: time.endT + shiftS })),
       machine: part.machine.map((sample) => ({ ...sample, t: sample.t + shiftS })),
     };
   });
@@ -30,6 +32,7 @@ export function mergeTimelines(parts: readonly Timeline[]): Timeline {
     startedAt: instantText(startMs),
     durationS,
     observedS: Math.min(durationS, sum(parts.map((part) => part.durationS))),
+    seen: moved.flatMap(({ seen }) => seen),
     isUndated: dated.length === 0,
     members,
     samples: moved.flatMap(({ samples }) => samples).sort((a, b) => a.t - b.t),

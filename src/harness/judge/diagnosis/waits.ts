@@ -55,6 +55,16 @@ export function finishedWaits(events: readonly MemberEvent[]): MemberEvent[] {
     });
 }
 
+/** The last start on each machine after which etcd was ready, from its first wait. */
+export function goodStarts(events: readonly MemberEvent[]): MemberEvent[] {
+  return byHost(events).flatMap((own) => {
+    const starts = waitingsIn(own).filter(({ ready }) => ready?.wait?.awaited === 'etcd');
+    const { waits = [], ready } = starts.findLast((one) => forEtcd(one.waits).length > 0) ?? starts.at(-1) ?? {};
+    const first = triesIn(forEtcd(waits)).at(-1)?.[0];
+    return ready ? { ...ready, t: first?.t ?? ready.endT } : [];
+  });
+}
+
 /** Each in order. Stamps have whole seconds or are missing, so the place in the file decides between equal ones. */
 function byHost(events: readonly MemberEvent[]): MemberEvent[][] {
   return groupedBy(ofKind(events, 'waiting', 'ready', 'launch', 'state-end'), ({ wait }) => wait?.host).map((own) =>

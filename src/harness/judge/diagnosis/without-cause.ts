@@ -4,12 +4,14 @@ import { sum } from '../../results/stats/index.ts';
 import { earlierChanges, isWatched, median, names, type Case, type FoundInCluster } from './case.ts';
 import { isHeard, lastError, PAUSE_MS, silentS, type Silent } from './causes/absence.ts';
 import { LEAST_READS } from './causes/network.ts';
-import { quantileUnderMs } from '../../results/run/buckets.ts';
+import { type Coverage, coverageOf } from './coverage.ts';
+import { longestMs, quantileUnderMs } from '../../results/run/buckets.ts';
 import { longestOf, ofKind, totalOf, TROUBLES } from '../../results/diagnosis/events.ts';
 import type { MemberEvent, TroubleKind } from '../../results/diagnosis/events.ts';
 import { commitWarning } from './member-disk.ts';
 import { slowCalls, type SlowCalls } from './slow-calls.ts';
 import { lastStop } from './stops.ts';
+import { goodStarts } from './waits.ts';
 import type { Gap, MemberSample } from '../../results/diagnosis/timeline.ts';
 
 /** What would decide: a look at something that the log hints at, or a source that is missing. */
@@ -19,7 +21,7 @@ export type Counter = (typeof COUNTED)[number][0];
 type Unexplained<Id extends string, Figures> = FoundInCluster<Id, Figures & { remedies: Remedy[] }>;
 
 type MissingData =
-  | FoundInCluster<'gap', { gap: Gap }>
+  | FoundInCluster<'gap', { gap: Gap; starts: readonly MemberEvent[] }>
   | FoundInCluster<
       'no-disk-metrics',
       { on: string[]; failed: MemberSample[]; remedy: 'metrics-endpoints' | 'wal-metric' }
@@ -39,6 +41,9 @@ export type Doubt =
   | Unexplained<'slow-calls', { calls: SlowCalls }>;
 
 export interface Healthy {
+  readonly coverage: Coverage;
+  /** Members with a few syncs that took as long as a heartbeat. */
+  readonly withHiccups: readonly string[];
   /** The bound of the slowest p99 of the WAL syncs, if it is within the limit. */
   readonly syncUnderMs: number | undefined;
   readonly commitWarning: DiskCheck | undefined;
@@ -75,6 +80,8 @@ export function withoutCause(context: Case): NoCause {
     cause: 'none',
     // A hiccup among few syncs passes, but is their p99.
     syncUnderMs: underMs > 0 && underMs <= limits.walFsyncHealthyP99.value ? underMs : undefined,
+    coverage: coverageOf(timeline),
+    withHiccups: names(members.filter(({ syncs }) => longestMs(syncs) >= limits.heartbeatDefault.value)),
     commitWarning: commitWarning(context),
     unseenPeers: unseenPeers(timeline),
     withoutCommits: names(
@@ -234,8 +241,8 @@ function tooFewReads(context: Case): Doubt | undefined {
   return { id: 'too-few-reads', cause, on: late.info.name, silent: silentMembers(context) };
 }
 
-function missingData({ members, timeline: { gaps = [] } }: Case): MissingData | undefined {
-  if (gaps[0] !== undefined) return { id: 'gap', cause, gap: gaps[0] };
+function missingData({ members, events, timeline: { gaps = [], logLines = 0 } }: Case): MissingData | undefined {
+  if (gaps[0] !== undefined) return { id: 'gap', cause, gap: gaps[0], starts: logLines > 0 ? [] : goodStarts(events) };
   const blind = members.filter(({ answered, syncs }) => {
     if (answered.at(-1)?.metricsError !== undefined) return true;
     // A member syncs when it starts, so only a watched time can be without any.

@@ -96,5 +96,9 @@ export function heldUpMs(syncs: Latency, limitMs: number, spanMs: number): Bound
     const beforeMs = step.toMs >= limitMs ? (step.count * spanMs) / syncs.count : 0;
     return [Math.max(0, leastMs - step.count * limitMs), duringMs + beforeMs];
   });
-  return [sum(each, ([leastMs]) => leastMs), sum(each, ([, mostMs]) => mostMs)];
+  // One of the long syncs is the last, and a short one follows it.
+  const shortMs = steps.at(-1 - long.length)?.toMs ?? 0;
+  const savedMs = Math.max(0, Math.min(long[0]!.fromMs, limitMs - shortMs) - Math.max(0, limitMs - nextMs));
+  const atLeastMs = sum(each, ([leastMs]) => leastMs);
+  return [atLeastMs, Math.max(atLeastMs, sum(each, ([, mostMs]) => mostMs) - savedMs)];
 }

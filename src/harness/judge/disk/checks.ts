@@ -9,6 +9,7 @@ import type { CheckId, DiskCheck, Doubt, Found, LostTime } from './shapes.ts';
 import { isStall, stallLimitMs, type Timeouts } from './stalls.ts';
 import { DURABILITY, judgeSafety, judgeSize, judgeSpeed, type VolumeFigures } from './volume.ts';
 import type { Window } from './windows.ts';
+import { BACKEND_COMMITS_PER_S } from './writes.ts';
 
 export interface DiskLimits {
   readonly thresholds?: Thresholds | undefined;
@@ -101,10 +102,10 @@ export function commitLimitMs({ thresholds = DEFAULT_THRESHOLDS, isStrict }: Dis
 export const WAIT_TICK_MS = 10;
 
 function judgeWriteWait(subject: Subject, { thresholds, confidence }: Limits): Found | undefined {
-  const { writeWaitMs: timed, heldUp, walFsyncMs } = subject;
+  const { writeWaitMs: timed, heldUp } = subject;
   const needed = thresholds.writeWait.value;
   if (timed?.p99 === null) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
-  const ticks = timed ? { slow: slowCount(timed, needed), count: timed.count } : heldUp && ticksOf(heldUp, walFsyncMs);
+  const ticks = timed ? { slow: slowCount(timed, needed), count: timed.count } : heldUp && ticksOf(heldUp, subject);
   if (ticks === undefined) return undefined;
   // Writes that are nearer to each other than the limit meet the same stall.
   const found = byCount(ticks.slow, ticks.count, confidence, WAIT_TICK_MS / needed);
@@ -112,12 +113,18 @@ function judgeWriteWait(subject: Subject, { thresholds, confidence }: Limits): F
   return { ...found, measured: timed?.p99, needed, excess };
 }
 
-/** A time that is unknown was at least that of the syncs, and can have been so long that their stalls are rare. */
-function ticksOf({ atLeastMs, atMostMs, spanS }: HeldUp, syncs: Latency | undefined): { slow: Bounds; count: number } {
+/**
+ * A time that is unknown was at least that of the syncs, and that of the commits, which etcd makes on a timer. It can have been so long
+ * that their stalls are rare.
+ */
+function ticksOf({ atLeastMs, atMostMs, spanS }: HeldUp, subject: Subject): { slow: Bounds; count: number } {
+  const { walFsyncMs: syncs, backendCommitMs: commits } = subject;
+  const committingMs =
+    spanS === undefined && commits ? (1000 * commits.count) / BACKEND_COMMITS_PER_S + totalMs(commits)[0] : 0;
   const syncingMs = syncs
     ? Math.max(totalMs(syncs)[0], (syncs.count * DEFAULT_THRESHOLDS.implausibleSync.value) / 1000)
     : 0;
-  const spanMs = Math.max(WAIT_TICK_MS, 1000 * (spanS ?? 0), syncingMs);
+  const spanMs = Math.max(WAIT_TICK_MS, 1000 * (spanS ?? 0), syncingMs, committingMs);
   const slow: Bounds = [spanS === undefined ? 0 : atLeastMs / WAIT_TICK_MS, Math.min(spanMs, atMostMs) / WAIT_TICK_MS];
   return { slow, count: spanMs / WAIT_TICK_MS };
 }

@@ -12,6 +12,8 @@ import type { Window } from './windows.ts';
 
 export interface FioJob {
   readonly name: string;
+  /** The file that it is from, if several were put together. */
+  readonly heading?: string;
   readonly version: string;
   /** An errno, or 0. */
   readonly error: number;

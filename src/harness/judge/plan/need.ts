@@ -116,8 +116,10 @@ function passesAhead(key: keyof Speed, value: number, writes: Writes, { savedS, 
     });
   const rate = Math.max(1, writes.writesPerS);
   const next = AHEAD.ratio ** Math.ceil(Math.log(rate) / Math.log(AHEAD.ratio)) / rate;
-  const factors = [1, ...Array.from({ length: AHEAD.steps }, (_, i) => next * AHEAD.ratio ** i)];
-  return isWithinLimits(felt(1).burst(), isStrict) && factors.every((n) => isWithinLimits(felt(n).window(), isStrict));
+  const factors = Array.from({ length: AHEAD.steps }, (_, i) => next * AHEAD.ratio ** i);
+  const now = felt(1);
+  if (!isWithinLimits(now.burst(), isStrict) || !isWithinLimits(now.window(), isStrict)) return false;
+  return factors.every((n) => isWithinLimits(felt(n).window(), isStrict));
 }
 
 function timesWrites(writes: Writes, factor: number): Writes {

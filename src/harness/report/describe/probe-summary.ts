@@ -78,7 +78,8 @@ function hasRow({ id, needed }: Check): boolean {
 export function decidingText(probe: Probe): string {
   const [{ name, value, limit }] = probeRows(probe) as [CheckRow];
   const isDoubted = probe.warnings.some(({ rulesOutVerdict }) => rulesOutVerdict);
-  return (isDoubted ? checksOf(probe)[0].because : undefined) ?? `${name} ${value}, ${limit}`;
+  const doubt = isDoubted ? checksOf(probe)[0].because : undefined;
+  return `${name} ${value}, ${doubt === undefined ? limit : `but ${doubt}`}`;
 }
 
 function markOf({ verdict, isWarning }: Pick<Check, 'verdict' | 'isWarning'>): Mark {

@@ -104,7 +104,7 @@ function rankingTable(probes: readonly Probe[]): DataTable {
         { mark: probe.verdict, text: nameOf(probe, probes), href: `#p${i + 1}-top` },
         orDash(judgedLatency(probe), 'p99'),
         orDash(backendCommitMs, 'p99'),
-        formatMs(longestProbedMs(probe)),
+        ifKnown(longestProbedMs(probe) || undefined, formatMs) ?? '–',
         ifKnown(traits?.iops, formatCount) ?? '–',
         ifKnown(volume.freeBytes, formatBytes) ?? '–',
         volume.filesystem ?? '–',

@@ -11,13 +11,14 @@ import { untestedText } from './probe.ts';
 type Budget = NonNullable<Probe['budget']>;
 
 export function fioResults(
-  jobs: readonly FioJob[],
+  all: readonly FioJob[],
   file: string,
   budget: Budget,
   confidence = USUAL_CONFIDENCE,
 ): Probe[] {
-  return jobs.flatMap((job, i): Probe[] => {
-    const { syncs, version } = job;
+  return all.flatMap((job): Probe[] => {
+    const { syncs, version, heading = file } = job;
+    const jobs = all.filter((other) => other.heading === job.heading);
     if (syncs === undefined) return [];
     const judged = judgeFioJob(job, jobs, budget, confidence);
     const { obstacle, shown, samples, p99IntervalMs } = judged;
@@ -30,7 +31,7 @@ export function fioResults(
     const probe: Probe = {
       schemaVersion: PROBE_SCHEMA_VERSION,
       kind: 'probe',
-      path: jobs.length === 1 ? file : `${file}, job ${i + 1} (${job.name})`,
+      path: jobs.length === 1 ? heading : `${heading}, job ${jobs.indexOf(job) + 1} (${job.name})`,
       ...(job.durationMs !== undefined && { durationS: job.durationMs / 1000 }),
       recipe: 'fio',
       verdict,

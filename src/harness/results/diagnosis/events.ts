@@ -104,6 +104,8 @@ export interface Happening {
   /** How long it took. For a heartbeat: how late it was. */
   readonly ms?: number | undefined;
   readonly bytes?: number | undefined;
+  /** The kind of Kubernetes object that a request is for. */
+  readonly resource?: string | undefined;
   /** The id of the member that it is about, such as the new leader. */
   readonly peer?: string | undefined;
   readonly term?: number | undefined;

@@ -118,6 +118,13 @@ export interface Gap {
   readonly next: string;
 }
 
+/** A time for which a source would show trouble of this member. */
+export interface SeenTime {
+  readonly member: string;
+  readonly t: number;
+  readonly endT: number;
+}
+
 export interface Timeline {
   readonly startedAt: string;
   readonly durationS: number;
@@ -127,6 +134,8 @@ export interface Timeline {
   readonly events?: readonly MemberEvent[];
   /** Less than the duration if time passed between the sources. */
   readonly observedS?: number;
+  /** By default, every member was seen all the time. */
+  readonly seen?: readonly SeenTime[];
   /** No source has clock times. */
   readonly isUndated?: boolean;
   readonly logLines?: number;

@@ -90,6 +90,8 @@ const TargetSchema = storedObject({
   fill: storedObject({ sizeBytes: z.number().positive(), isQuotaRaised: z.boolean() }).optional(),
   /** etcdmark raised their quota, for a fill, a backup or the objects of the profile. */
   isQuotaRaised: z.boolean().optional(),
+  /** All endpoints are etcd's grpc-proxy, so the members are unknown, and `members` counts the endpoints. */
+  isBehindProxy: z.boolean().optional(),
   /** Started members that used TLS, for clients and peers. */
   tls: z.boolean().optional(),
   /** The round trip that was added between started members, and the median time of a write before the load. */

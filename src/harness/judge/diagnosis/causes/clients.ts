@@ -10,7 +10,10 @@ type Reads = Readonly<{ count: number; seconds: number; slow: number; longestMs:
 
 export type ClientCause =
   | Found<'flooding-client' | 'apiserver-lists', { measured: number; reads: Reads }>
-  | Found<'large-reads', { count: number; bytes: number; longest: MemberEvent; caller: MemberEvent | undefined }>
+  | Found<
+      'large-reads',
+      { count: number; bytes: number; longest: MemberEvent; caller: MemberEvent | undefined; isOfApiserver: boolean }
+    >
   | Found<'slow-logins', { logins: SlowCalls; others: SlowCalls[] }>
   | Found<'slow-watcher', { measured: number; watchers: number }>;
 
@@ -47,10 +50,13 @@ export function floodingClient(context: Case): ClientCause | undefined {
   return miss && { ...found, id: 'apiserver-lists', cause: 'etcd' };
 }
 
+/** Assumed: as long as etcd's default election timeout. */
+const SLOW_LIST_MS = 1_000;
+
 /** Empty if they explain nothing: kube-apiserver lists everything when it starts, and a stalled disk makes all reads slow. */
 export function heavyReads({ events }: Observed): MemberEvent[] {
   const reads = ofKind(events, 'large-read');
-  const isHeavy = totalOf(reads) >= 3 || (longestOf(reads)?.ms ?? 0) >= 1_000;
+  const isHeavy = totalOf(reads) >= 3 || (longestOf(reads)?.ms ?? 0) >= SLOW_LIST_MS;
   return isHeavy && totalOf(reads) > totalOf(ofKind(events, 'slow-sync')) ? reads : [];
 }
 
@@ -69,10 +75,22 @@ function comeWithApiserver(reads: readonly MemberEvent[]): boolean {
 export function largeReads({ members, events }: Case): ClientCause | undefined {
   const [reads = []] = members.map(heavyReads).sort((a, b) => totalOf(b) - totalOf(a));
   const longest = longestOf(reads);
-  if (longest === undefined || comeWithApiserver(reads)) return undefined;
+  if (longest === undefined) return undefined;
+  // Every cluster has these lists. They are a finding only if they are slow.
+  const isOfApiserver = comeWithApiserver(reads);
+  if (isOfApiserver && (longest.ms ?? 0) < SLOW_LIST_MS) return undefined;
   const bytes = Math.max(...reads.map((read) => read.bytes ?? 0));
   const caller = ofKind(events, 'slow-answer').find((answer) => (answer.bytes ?? 0) > bytes / 2);
-  return { id: 'large-reads', cause: 'clients', member: longest.member, count: totalOf(reads), bytes, longest, caller };
+  return {
+    id: 'large-reads',
+    cause: 'clients',
+    member: longest.member,
+    count: totalOf(reads),
+    bytes,
+    longest,
+    caller,
+    isOfApiserver,
+  };
 }
 
 /** Source: etcd documentation, "Authentication design": each login checks a bcrypt hash. */

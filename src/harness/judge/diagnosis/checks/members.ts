@@ -1,5 +1,6 @@
 /** Checks of the members and their leader. */
 import { earlierChanges, isWatched } from '../case.ts';
+import { anySeenS } from '../coverage.ts';
 import { stallTimeouts } from '../stall-timeouts.ts';
 import { passesIf, unanswered, type CheckRule } from './check.ts';
 
@@ -45,7 +46,7 @@ export const leaderChanges: CheckRule<'stable leader', { count: number; upS?: nu
   check(context, limit) {
     const { timeline, changes } = context;
     if (timeline.members.filter(isWatched).length === 1) return undefined;
-    const isLong = (timeline.observedS ?? timeline.durationS) >= 3_600;
+    const isLong = anySeenS(timeline) >= 3_600;
     const earlier = earlierChanges(context);
     const count = changes.length;
     if (changes.some((t, i) => (changes[i + Math.floor(limit)] ?? Infinity) - t < 3_600))

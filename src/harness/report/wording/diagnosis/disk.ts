@@ -141,6 +141,7 @@ function moveStep({ writer, disks }: Neighbour): string {
 }
 
 function probeSteps(info: MemberInfo): string[] {
+  if (info.distribution === 'talos') return [`Measure the disk of ${info.name} alone: ${probeText(info)}`];
   if (info.local?.dataDirectory !== undefined)
     return [`Measure the disk alone: ${probeText(info)}`, 'Compare it with other disks: etcdmark disks'];
   return [
@@ -150,6 +151,7 @@ function probeSteps(info: MemberInfo): string[] {
 }
 
 function probeText(info: MemberInfo): string {
+  if (info.distribution === 'talos') return 'etcdmark fleet probe --kubernetes';
   const { walDirectory, dataDirectory } = info.local ?? info;
   return `etcdmark probe ${shellWord(walDirectory ?? dataDirectory ?? '/var/lib/etcd')}`;
 }

@@ -1,5 +1,4 @@
 /** The words for a member that does not run, or refuses writes. */
-import { type OptionChanges, withOptions } from '../../../../common/base/shell.ts';
 import type { Case } from '../../../judge/diagnosis/case.ts';
 import type { AbsenceCause, Silent } from '../../../judge/diagnosis/causes/absence.ts';
 import type { DamageCause } from '../../../judge/diagnosis/causes/damage.ts';
@@ -10,41 +9,48 @@ import type { MemberInfo } from '../../../results/diagnosis/schema.ts';
 import type { MemberSample, Timeline } from '../../../results/diagnosis/timeline.ts';
 import { formatBytes, formatSeconds, formatShare } from '../../../results/run/index.ts';
 import type { Wording } from '../wording.ts';
+import { clusterRunbook, localText, runbookText } from './commands.ts';
 import { atText, namesText, type Parts, quoteText, spanText, timesText } from './phrases.ts';
 
-const FIND_WHO =
-  'Find out who stopped it: kubectl describe pod, the journal of its unit, or the kernel log for a lack of memory';
+function findWhoStep(timeline: Timeline): string {
+  return `Find out who stopped it: ${localText('whoStopped', timeline)}`;
+}
 
 export const ABSENCE: Wording<AbsenceCause, Parts, Case> = {
-  'absent-member': ({ silent }) =>
-    silence(silent, 'If its data is lost, replace the member: etcdmark runbook replace-member'),
-  'lost-majority': ({ silent }) => {
-    const parts = silence(silent, 'If most members are lost for good: etcdmark runbook lost-quorum');
+  'absent-member': ({ silent }, { timeline }) =>
+    silence(silent, `If its data is lost, replace the member: ${clusterRunbook('replace-member', timeline)}`),
+  'lost-majority': ({ silent }, { timeline }) => {
+    const parts = silence(silent, `If most members are lost for good: ${clusterRunbook('lost-quorum', timeline)}`);
     const because = `the cluster has lost its majority, so it refuses all writes: ${parts.because}`;
     return { ...parts, because, opening: 'capital', omitsChanges: true };
   },
   'restarted-member': ({ member, count }, { timeline }) => ({
-    ...stopped(`${member} was restarted`, 'The start time of its process changed.'),
+    ...stopped(timeline, `${member} was restarted`, 'The start time of its process changed.'),
     extent: ` ${timesText(count)} in ${spanText(timeline)}`,
   }),
   'earlier-restarts': ({ member, count, event }, { timeline }) => ({
-    ...stopped(`${member} was restarted`, event.text !== undefined && quoteText(timeline, event)),
+    ...stopped(timeline, `${member} was restarted`, event.text !== undefined && quoteText(timeline, event)),
     extent: ` ${timesText(count)}`,
   }),
   'ended-member': ({ member, end, error, restarts }, { timeline }) => ({
     ...stopped(
+      timeline,
       `${member} ended with ${end.kind === 'crash' ? 'a fatal' : 'an'} error`,
       quoteText(timeline, error ?? end),
     ),
     remark: systemdText(restarts),
-    steps: [error && `Fix what it reports: ${error.text}`, (end.kind === 'crash' || !error) && FIND_WHO],
+    steps: [error && `Fix what it reports: ${error.text}`, (end.kind === 'crash' || !error) && findWhoStep(timeline)],
   }),
   'restart-loop': ({ member, backOff }, { timeline }) => ({
-    ...stopped(`${member} is in a restart loop: the kubelet reports CrashLoopBackOff`, quoteText(timeline, backOff)),
+    ...stopped(
+      timeline,
+      `${member} is in a restart loop: the kubelet reports CrashLoopBackOff`,
+      quoteText(timeline, backOff),
+    ),
     omitsChanges: true,
   }),
   'stopped-member': ({ member, fromS, count, downS, isOver, backOff }, { timeline }) => ({
-    ...stopped(`${member} was stopped`, quoteText(timeline, backOff)),
+    ...stopped(timeline, `${member} was stopped`, quoteText(timeline, backOff)),
     extent:
       (count === 1 ? atText(timeline, fromS) : ` ${timesText(count)} in ${spanText(timeline)}`) +
       (downS === 0 ? '' : ` and was down for ${isOver ? '' : 'at least '}${formatSeconds(downS)}`),
@@ -52,6 +58,7 @@ export const ABSENCE: Wording<AbsenceCause, Parts, Case> = {
   }),
   'member-was-down': ({ members, fromS, toS, isUnscraped, refused }, { timeline }) => ({
     ...stopped(
+      timeline,
       `${namesText(members)} did not answer`,
       isUnscraped && 'Prometheus could not scrape it, and no member shows that it heard it: it was down or cut off.',
       ...refused.map((event) => quoteText(timeline, event)),
@@ -60,8 +67,8 @@ export const ABSENCE: Wording<AbsenceCause, Parts, Case> = {
   }),
 };
 
-function stopped(because: string, ...evidence: (string | false | undefined)[]): Parts {
-  return { because, opening: 'name', evidence, steps: [FIND_WHO] };
+function stopped(timeline: Timeline, because: string, ...evidence: (string | false | undefined)[]): Parts {
+  return { because, opening: 'name', evidence, steps: [findWhoStep(timeline)] };
 }
 
 function silence(silent: readonly Silent[], lastResort: string): Parts {
@@ -79,21 +86,21 @@ function systemdText(restarts: number): string | false {
 }
 
 export const QUOTA: Wording<QuotaCause, Parts, Case> = {
-  'smaller-quota': ({ members, smallestBytes, largestBytes, last }) => ({
+  'smaller-quota': ({ members, smallestBytes, largestBytes, last }, { timeline }) => ({
     because: `the quota of ${namesText(members)} is too small for the database`,
     detail: `It is ${formatBytes(smallestBytes)}, and other members have ${formatBytes(largestBytes)}. One full member stops all writes`,
     evidence: [fileText(last)],
     steps: [
       `Restart ${namesText(members)} with --quota-backend-bytes=${largestBytes}, one member at a time`,
-      'If etcdctl alarm list then shows only NOSPACE, clear it: etcdctl alarm disarm',
+      `If ${localText('alarmList', timeline)} then shows only NOSPACE, clear it: ${localText('alarmDisarm', timeline)}`,
     ],
   }),
-  'no-space': ({ member, last }) => ({
+  'no-space': ({ member, last }, { timeline }) => ({
     because: 'the database is full, so etcd refuses all writes',
     opening: 'capital',
     remark: `${member} raised a NOSPACE alarm.`,
     evidence: [fileText(last)],
-    steps: ['Free space and clear the alarm: etcdmark runbook recover-space'],
+    steps: [`Free space and clear the alarm: ${clusterRunbook('recover-space', timeline)}`],
   }),
   'was-full': ({ event, fromS, toS, remedy }, { timeline }) => ({
     because: 'the database was full',
@@ -102,15 +109,15 @@ export const QUOTA: Wording<QuotaCause, Parts, Case> = {
     evidence: [quoteText(timeline, event)],
     steps: [
       remedy === 'clear-alarm'
-        ? 'If the alarm is still raised, free space and clear it: etcdmark runbook recover-space'
+        ? `If the alarm is still raised, free space and clear it: ${clusterRunbook('recover-space', timeline)}`
         : 'Find the quota that the cluster needs: etcdmark plan',
     ],
   }),
-  'near-quota': ({ measured, isFull, last }) => ({
+  'near-quota': ({ measured, isFull, last }, { timeline }) => ({
     because: `the database is ${isFull ? '' : 'almost '}full`,
     detail: `It uses ${formatShare(measured)} of its quota; at 100% etcd refuses all writes`,
     evidence: [fileText(last)],
-    steps: ['Free space now: etcdmark runbook recover-space'],
+    steps: [`Free space now: ${clusterRunbook('recover-space', timeline)}`],
   }),
 };
 
@@ -149,7 +156,7 @@ export const DAMAGE: Wording<DamageCause, Parts, Case> = {
   'failing-disk': ({ member, event }, { timeline }) => ({
     because: `the disk of ${member} failed to read or write`,
     evidence: [quoteText(timeline, event)],
-    steps: [`Read the kernel log of ${member} for errors of the device: journalctl -k`],
+    steps: [`Read the kernel log of ${member} for errors of the device: ${localText('kernelLog', timeline)}`],
   }),
 };
 
@@ -175,7 +182,7 @@ export const START: Wording<StartCause, Parts, Case> = {
     opening: 'name',
     remark: 'It was started again later.',
     evidence: [quoteText(timeline, event)],
-    steps: ['Check that it runs now, or give its log since that start: etcdmark diagnose'],
+    steps: [`Check that it runs now, or give its log since that start: ${localText('status', timeline)}`],
   }),
 };
 
@@ -195,6 +202,7 @@ const REFUSALS: Readonly<Record<Refusal, string>> = {
 
 function refusalSteps(refusal: Refusal, member: Partial<MemberInfo>): string[] {
   const directory = directoryText(member);
+  const cluster = { members: [member] };
   if (refusal === 'removed' && member.distribution === 'k3s')
     return [
       'If it should be a member, restart k3s with --server of another server: it joins with an empty data directory',
@@ -210,11 +218,13 @@ function refusalSteps(refusal: Refusal, member: Partial<MemberInfo>): string[] {
       `Check that ${directory} is the right one, and that its volume is mounted`,
       `If its data is lost: ${runbookText('replace-member', member)}`,
     ],
-    'member-list': ['Compare its name and its --initial-cluster with: etcdctl member list'],
-    join: ['Check that it reaches the peer port of the other members, and that they are healthy: etcdmark diagnose'],
+    'member-list': [`Compare its name and its --initial-cluster with: ${localText('memberList', cluster)}`],
+    join: [
+      `Check that it reaches the peer port of the other members, and that they are healthy: ${localText('status', cluster)}`,
+    ],
     version: ['Start the version of etcd that it ran before, or that the other members run'],
-    'in-use': ['Find that process, which is often another etcd: ss -ltnp'],
-    address: ['Compare --listen-peer-urls and --listen-client-urls with: ip address'],
+    'in-use': [`Find that process, which is often another etcd: ${localText('listeners', cluster)}`],
+    address: [`Compare --listen-peer-urls and --listen-client-urls with: ${localText('addresses', cluster)}`],
     certificate: ['Check that the files exist, belong together, and can be read by the user of etcd'],
     access: [`Check that ${directory} belongs to the user of etcd, and has the mode 700`],
   }[refusal];
@@ -226,9 +236,4 @@ export function memberNamed({ members }: Timeline, member: string | undefined): 
 
 function directoryText({ local, dataDirectory }: Partial<MemberInfo>): string {
   return local?.dataDirectory ?? dataDirectory ?? 'its data directory';
-}
-
-/** On another machine, `runbook` cannot see the distribution by itself. */
-export function runbookText(name: string, { distribution }: Partial<MemberInfo>, options: OptionChanges = {}): string {
-  return withOptions(`etcdmark runbook ${name}`, { ...options, '--distribution': distribution ?? false });
 }

@@ -11,6 +11,7 @@ import type { Shortage } from '../../../judge/cpu-waits.ts';
 import { capitalized } from '../../../results/run/index.ts';
 import { remedyText, shortageWords } from '../disk-checks.ts';
 import type { Wording } from '../wording.ts';
+import { clusterRunbook, localText } from './commands.ts';
 import { atText, beforeChangesText, namesText, type Parts, quoteText, slowCallsText } from './phrases.ts';
 import { spanText, syncText, syncTexts, timesText } from './phrases.ts';
 
@@ -94,14 +95,24 @@ export const CLIENTS: Wording<ClientCause, Parts, Case> = {
     detail: `${member} sent ${formatBytes(measured)} a second, but no more than its database in five minutes`,
     steps: ['Every cluster of this size has these lists. Give etcd more CPUs, or store fewer or smaller objects'],
   }),
-  'large-reads': ({ member, count, bytes, longest, caller }, { timeline }) => ({
-    because: 'clients read too much',
-    detail:
-      `${member} answered ${countOf(count, 'list')} of up to ${formatBytes(bytes)}` +
-      (longest.ms === undefined ? '' : `, which took up to ${formatMs(longest.ms)}`),
-    evidence: [longest, caller].map((event) => event?.text && quoteText(timeline, event)),
-    steps: FIND_READER,
-  }),
+  'large-reads': ({ member, count, bytes, longest, caller, isOfApiserver }, { timeline }) => {
+    const kind = longest.resource ?? 'objects of that kind';
+    const shrink = `Store fewer or smaller ${kind}: delete old ones, or let their operator keep its data elsewhere`;
+    return {
+      because:
+        longest.resource === undefined
+          ? 'clients read too much'
+          : `clients read too much: the lists of ${kind} are large`,
+      detail:
+        `${member} answered ${countOf(count, 'list')} of up to ${formatBytes(bytes)}` +
+        (longest.ms === undefined ? '' : `, which took up to ${formatMs(longest.ms)}`),
+      evidence: [
+        isOfApiserver && 'They come every five minutes, as when kube-apiserver compares its cache with etcd.',
+        ...[longest, caller].map((event) => event?.text && quoteText(timeline, event)),
+      ],
+      steps: isOfApiserver ? [shrink] : [...FIND_READER, shrink],
+    };
+  },
   'slow-logins': ({ logins, others }) => ({
     because: 'logins are slow',
     detail: slowCallsText(logins),
@@ -143,7 +154,7 @@ export const PAUSES: Wording<PauseCause, Parts, Case> = {
     because: `a defragmentation blocked ${member}`,
     opening: 'capital',
     extent: ` for ${formatMs(measured)}${atText(timeline, toS, 'until')}`,
-    steps: ['Defragment one member at a time, when the load is low: etcdmark runbook defragment'],
+    steps: [`Defragment one member at a time, when the load is low: ${clusterRunbook('defragment', timeline)}`],
   }),
 };
 
@@ -159,14 +170,14 @@ export const NETWORK: Wording<NetworkCause, Parts, Case> = {
     because: `${found.member} cannot reach the other members, although it runs`,
     ...slowLinks(found, context),
   }),
-  'slow-round-trips': ({ member, measured, slow, doubt }) => ({
+  'slow-round-trips': ({ member, measured, slow, doubt }, { timeline }) => ({
     because: doubt
       ? `either ${member} or its network was slow`
       : `the network between ${member} and the other members was slow`,
     opening: doubt && 'inconclusive',
     detail: `Half of the round trips took over ${formatMs(measured)}`,
     evidence: slow.map(roundTripText),
-    steps: [measureStep(member)],
+    steps: [measureStep(member, timeline)],
   }),
   'unreachable-peer': ({ reporter, peers, count, events }, { timeline }) => ({
     because: `${reporter} could not reach ${peersText(peers)}`,
@@ -187,7 +198,10 @@ export const NETWORK: Wording<NetworkCause, Parts, Case> = {
   }),
 };
 
-function slowLinks(found: Extract<NetworkCause, { quick: unknown }>, { limits }: Case): Omit<Parts, 'because'> {
+function slowLinks(
+  found: Extract<NetworkCause, { quick: unknown }>,
+  { limits, timeline }: Case,
+): Omit<Parts, 'because'> {
   return {
     limit: `The limit is ${formatMs(found.needed)} (${limits.peerRttP99.source}).`,
     evidence: [
@@ -195,7 +209,7 @@ function slowLinks(found: Extract<NetworkCause, { quick: unknown }>, { limits }:
       ...found.slow.map(roundTripText),
     ],
     steps: [
-      measureStep(found.member),
+      measureStep(found.member, timeline),
       'If the members are that far apart on purpose, raise the heartbeat interval and the election timeout',
     ],
   };
@@ -205,8 +219,8 @@ function roundTripText({ member, peer, ms }: RoundTrip): string {
   return `${member} measured a round trip of ${formatMs(ms)} to ${peer}.`;
 }
 
-function measureStep(member: string): string {
-  return `Measure from ${member}: etcdmark probe --peer OTHER-MEMBER:2379`;
+function measureStep(member: string, timeline: Case['timeline']): string {
+  return `Measure from ${member}: ${localText('roundTrips', timeline)}`;
 }
 
 function peersText(peers: readonly string[]): string {

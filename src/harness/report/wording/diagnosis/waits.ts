@@ -6,7 +6,8 @@ import type { MemberInfo } from '../../../results/diagnosis/schema.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { formatSeconds } from '../../../results/run/index.ts';
 import type { Wording } from '../wording.ts';
-import { memberNamed, runbookText } from './outages.ts';
+import { localText, runbookText } from './commands.ts';
+import { memberNamed } from './outages.ts';
 import { atText, type Parts } from './phrases.ts';
 
 export const WAITS: Wording<WaitCause, Parts, Case> = {
@@ -23,7 +24,7 @@ export const WAITS: Wording<WaitCause, Parts, Case> = {
     opening: 'name',
     remark: 'It started later.',
     evidence: [lineText(event)],
-    steps: ['Check that it still runs: etcdmark diagnose'],
+    steps: [`Check that it still runs: ${localText('status', timeline)}`],
   }),
   'open-start': ({ member, event }, { timeline }) => {
     const isForEtcd = event.wait?.awaited !== 'kubernetes';

@@ -1,30 +1,35 @@
 /** The words if no cause was found. */
+import { definedOf } from '../../../../common/base/defined.ts';
 import { names, type Case } from '../../../judge/diagnosis/case.ts';
 import type { Silent } from '../../../judge/diagnosis/causes/absence.ts';
 import type { Counter, Healthy, NoCause, Remedy } from '../../../judge/diagnosis/without-cause.ts';
-import { ofKind, TROUBLES } from '../../../results/diagnosis/events.ts';
+import { type MemberEvent, ofKind, TROUBLES } from '../../../results/diagnosis/events.ts';
 import type { Answer } from '../../../results/diagnosis/schema.ts';
-import { countOf, formatMs } from '../../../results/run/index.ts';
+import { countOf, formatMs, formatSeconds } from '../../../results/run/index.ts';
 import { checkText } from '../disk-checks.ts';
 import { worded, type Wording } from '../wording.ts';
+import { clusterRunbook, localText } from './commands.ts';
 import { COMMIT_STEP } from './disk.ts';
 import { atText, namesText, present, quoteText, slowCallsText, spanText, syncTexts, timesText } from './phrases.ts';
 
 type Words = Pick<Answer, 'text' | 'evidence' | 'steps'>;
 
-const REMEDIES: Readonly<Record<Remedy, string>> = {
+const REMEDIES: Readonly<Record<Exclude<Remedy, 'watch-there' | 'renew-certificates'>, string>> = {
   'compare-clocks':
     'Compare the clocks of the members, and set up NTP. A member that answers late causes this warning too',
-  'renew-certificates': 'Check the clocks and when the certificates expire: etcdmark runbook renew-certificates',
   'client-tls': 'Check that the clients use TLS, with a certificate of the CA that etcd trusts',
   'open-files': 'Find the client that opens so many connections, or raise LimitNOFILE of etcd',
   'whole-log': 'Give its log to the end, and those of the other members: a start waits for a majority',
   'add-metrics':
     'Add the metrics of that time, which show all WAL syncs and round trips: --prometheus URL or --metrics FILE',
   'add-logs': 'Add the logs of all members, which show pauses, stops and moves of the leader: --log FOLDER',
-  'watch-there':
-    "Watch on a member's machine until it returns, which shows CPU and disk use: etcdmark diagnose --watch",
 };
+
+function remedyText(remedy: Remedy, { timeline }: Case): string {
+  if (remedy === 'watch-there') return localText('watchThere', timeline);
+  if (remedy !== 'renew-certificates') return REMEDIES[remedy];
+  return `Check the clocks and when the certificates expire: ${clusterRunbook('renew-certificates', timeline)}`;
+}
 
 const COUNTERS: Readonly<Record<Counter, string>> = {
   leaderless: 'leaderless moment',
@@ -56,8 +61,8 @@ const NO_CAUSE: Wording<NoCause, Words, Case> = {
     evidence: silent.map(errorText),
     steps: ['Watch for longer: --for 1m'],
   }),
-  gap: ({ gap }, { timeline: { gaps = [] } }) => ({
-    text: `Inconclusive: ${gap.text}`,
+  gap: ({ gap, starts }, { timeline: { gaps = [] } }) => ({
+    text: `Inconclusive: ${present([startsText(starts), gap.text]).join(', but ')}`,
     evidence: [],
     steps: gaps.map(({ next }) => next),
   }),
@@ -66,7 +71,7 @@ const NO_CAUSE: Wording<NoCause, Words, Case> = {
     evidence: failed.map(({ member, metricsError }) => `${member}: ${metricsError}`),
     steps: [
       remedy === 'metrics-endpoints'
-        ? "Name the addresses of etcd's --listen-metrics-urls: --metrics-endpoints HOST:2381"
+        ? "Name the addresses of etcd's --listen-metrics-urls: --metrics-endpoints HOST:2381, or HOST:2383 since Talos 1.14"
         : 'Give metrics that include etcd_disk_wal_fsync_duration_seconds_bucket',
     ],
   }),
@@ -96,6 +101,13 @@ export function noCauseWords(found: NoCause, context: Case): Words {
   return { ...words, steps: [...(found.missing ? noCauseWords(found.missing, context).steps : []), ...words.steps] };
 }
 
+function startsText(starts: readonly MemberEvent[]): string | undefined {
+  if (starts.length === 0) return undefined;
+  const longestS = Math.round(Math.max(...starts.map(({ t, endT }) => endT - t)));
+  const after = longestS === 0 ? '' : ` after ${starts.length > 1 ? 'at most ' : ''}${formatSeconds(longestS)}`;
+  return `etcd on ${namesText(starts.map(({ member }) => member))} was ready${after}`;
+}
+
 function errorText({ endpoint, error }: Silent): string {
   return `${endpoint}: ${error}`;
 }
@@ -103,15 +115,16 @@ function errorText({ endpoint, error }: Silent): string {
 function unexplained(what: string, remedies: readonly Remedy[], context: Case, isSinceStart = false): Words {
   const when = isSinceStart ? 'since the members started' : `in ${spanText(context.timeline)}`;
   const text = `Inconclusive: ${what} ${when}, and the data does not show why.`;
-  return { text, evidence: syncTexts(context), steps: remedies.map((remedy) => REMEDIES[remedy]) };
+  return { text, evidence: syncTexts(context), steps: remedies.map((remedy) => remedyText(remedy, context)) };
 }
 
 function healthy(found: Healthy, context: Case): Words {
   const { members, timeline } = context;
-  const { unseenPeers, commitWarning } = found;
-  const where = unseenPeers.length === 0 ? '' : ` on ${namesText(names(members))}`;
+  const { unseenPeers, commitWarning, coverage } = found;
+  const seen = names(members).filter((name) => !coverage.unseen.includes(name));
+  const where = unseenPeers.length + coverage.unseen.length === 0 ? '' : ` on ${namesText(seen)}`;
   const sentences = present([
-    `Nothing was wrong${where} in ${spanText(timeline)}`,
+    `Nothing was wrong${where} in ${spanText({ ...timeline, ...definedOf({ observedS: coverage.eachS }) })}`,
     endingText(found, context) ?? calmText(found, context),
     commitWarning && `But commits were slow. ${checkText(commitWarning)}`,
   ]);
@@ -119,15 +132,18 @@ function healthy(found: Healthy, context: Case): Words {
     text: `${sentences.join('. ')}.`,
     evidence: present([
       unseenPeers.length > 0 && `Not seen: member ${namesText(unseenPeers)}. The answer does not cover other members.`,
+      coverage.unseen.length > 0 && `Not seen: etcd on ${namesText(coverage.unseen)}. Add its log.`,
+      ...coverage.partlySeen.map(
+        ({ member, t, endT, seenS }) =>
+          `${member} was seen for ${formatSeconds(Math.round(seenS))} of ${formatSeconds(Math.round(timeline.durationS))}${atText(timeline, t, 'from')}${atText(timeline, endT, 'to')}. The other time was not seen.`,
+      ),
+      ...found.withHiccups.map((name) => `${syncTexts(context, name).join('')} So few slow syncs do no harm.`),
       found.withoutCommits.length > 0 &&
         `Not seen: the commits of ${namesText(found.withoutCommits)}. To judge them, add etcd_disk_backend_commit_duration_seconds_bucket.`,
       timeline.samples.length === 0 &&
         'A log shows only WAL syncs of over a second, and not how full the database is. Metrics show both.',
     ]),
-    steps: present([
-      commitWarning && COMMIT_STEP,
-      'If the trouble comes and goes, let it watch until it returns: etcdmark diagnose --watch',
-    ]),
+    steps: present([commitWarning && COMMIT_STEP, `If the trouble comes and goes, ${localText('watch', timeline)}`]),
   };
 }
 

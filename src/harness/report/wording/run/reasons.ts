@@ -70,7 +70,9 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   },
   'metrics-end': ({ members }) => ({ note: `The metrics of ${members.join(', ')} end before the run does.` }),
   'no-metrics': ({ members }, { target }) => ({
-    note: `There are no disk metrics of ${members.join(', ') || 'the members'}.${target.kind === 'endpoints' ? ' Give the address of their metrics with --metrics-endpoints.' : ''}`,
+    note: target.isBehindProxy
+      ? "The endpoint is etcd's grpc-proxy, which hides the members and their disks. Add the address of one member to --endpoints."
+      : `There are no disk metrics of ${members.join(', ') || 'the members'}.${target.kind === 'endpoints' ? ' Give the address of their metrics with --metrics-endpoints.' : ''}`,
   }),
 };
 

@@ -1,0 +1,57 @@
+/** One name for each kind of object, whether it is read from a key, a profile or a label of kube-apiserver. */
+import { type ByteString, bytesFrom } from '../../common/base/bytes.ts';
+
+/** The API groups of Kubernetes itself. Source: the folders of k8s.io/api, and the groups of its two extension servers. */
+const BUILT_IN =
+  /^([a-z]*|(admissionregistration|apiextensions|apiregistration|certificates|coordination|discovery|events|(flowcontrol|internal)\.apiserver|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io)$/;
+
+/** A custom resource keeps its group, because `nodes.longhorn.io` are not nodes. */
+export function resourceName(resource: string, group: string): string {
+  return BUILT_IN.test(group) ? resource : `${resource}.${group}`;
+}
+
+const STORED_AS = new Map([
+  ['minions', 'nodes'],
+  ['services/specs', 'services'],
+]);
+
+/** `path` is the part of a key that names its kind: `minions`, `longhorn.io/nodes`. */
+export function resourceOfPath(path: string): string {
+  const words = textOfKey(path).split('/');
+  if (words[0] === 'oauth') return words.join('');
+  return STORED_AS.get(path) ?? resourceName(words.at(-1)!, words.at(-2) ?? '');
+}
+
+/** Keys are UTF-8. */
+export function textOfKey(key: ByteString): string {
+  return /[\x80-\xff]/.test(key) ? new TextDecoder().decode(bytesFrom(key)) : key;
+}
+
+/** Built-in kinds whose names are no secret. */
+const OF_KUBERNETES = new Set(
+  `apiservices clusterrolebindings clusterroles configmaps controllerrevisions cronjobs csinodes csistoragecapacities
+  customresourcedefinitions daemonsets deployments endpoints endpointslices events flowschemas horizontalpodautoscalers ingress
+  ingresses jobs leases masterleases mutatingwebhookconfigurations namespaces networkpolicies nodes persistentvolumeclaims
+  persistentvolumes poddisruptionbudgets pods replicasets resourcequotas rolebindings roles serviceaccounts services statefulsets
+  validatingwebhookconfigurations volumeattachments`.split(/\s+/),
+);
+
+/** Operators that fill databases, and name their objects after a workload or a machine. */
+const HARMLESS_GROUP =
+  /\.(?:tekton\.dev|argoproj\.io|fluxcd\.io|cert-manager\.io|cilium\.io|projectcalico\.org|istio\.io|longhorn\.io|karpenter\.sh|keda\.sh|kyverno\.io|wgpolicyk8s\.io|aquasecurity\.github\.io|monitoring\.coreos\.com|operators\.coreos\.com|cluster\.x-k8s\.io|velero\.io|kubevirt\.io)$/;
+
+export function isUsualResource(resource: string): boolean {
+  return OF_KUBERNETES.has(resource);
+}
+
+/** Other programs use the prefix /registry too. `paths` are the directories below it. */
+export function areOfKubernetes(paths: readonly string[]): boolean {
+  return paths.some(
+    (path) => /^[a-z][^/]*\.[a-z]+\/[a-z]+$/.test(path) || path === 'secrets' || isUsualResource(resourceOfPath(path)),
+  );
+}
+
+/** Any other name can be a credential: OpenShift before 4.6 names a token after itself, and Dex an authorization code. */
+export function hasHarmlessNames(resource: string): boolean {
+  return isUsualResource(resource) || HARMLESS_GROUP.test(resource);
+}

@@ -1,0 +1,50 @@
+/** Reads the files of a zip as streams, so that nothing is written. */
+import { crc32 } from 'node:zlib';
+import type { Entry, ZipFile } from 'yauzl';
+
+export const ZIP_START = 'PK\x03\x04';
+
+export interface ZippedFile {
+  /** A folder ends with a slash. */
+  readonly name: string;
+  /** When unpacked. A file that unpacks to more is damaged. */
+  readonly sizeBytes: number;
+  /** Not if it is encrypted, or packed with another method than deflate. */
+  readonly isReadable: boolean;
+  chunks(): AsyncGenerator<Buffer>;
+}
+
+export interface Zip {
+  readonly fileCount: number;
+  files(): AsyncGenerator<ZippedFile>;
+  close(): void;
+}
+
+export async function openZip(path: string): Promise<Zip> {
+  const { default: yauzl } = await import('yauzl');
+  // Decoding the names would refuse absolute paths, which do no harm here.
+  const zip = await yauzl.openPromise(path, { autoClose: false, decodeStrings: false });
+  return {
+    fileCount: zip.entryCount,
+    async *files(): AsyncGenerator<ZippedFile> {
+      for await (const entry of zip.eachEntry()) {
+        yield {
+          name: String(entry.fileName).replaceAll('\\', '/'),
+          sizeBytes: entry.uncompressedSize,
+          isReadable: entry.canDecodeFileData(),
+          chunks: () => checkedChunks(zip, entry),
+        };
+      }
+    },
+    close: () => zip.close(),
+  };
+}
+
+async function* checkedChunks(zip: ZipFile, entry: Entry): AsyncGenerator<Buffer> {
+  let checksum = 0;
+  for await (const chunk of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
+    checksum = crc32(chunk, checksum);
+    yield chunk;
+  }
+  if (checksum !== entry.crc32) throw new Error('its checksum does not match');
+}

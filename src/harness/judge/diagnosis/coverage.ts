@@ -1,0 +1,59 @@
+/** Which members were seen, and when. The lines of other programs, such as a kernel log, show no slow sync and no election. */
+import type { SeenTime, Timeline } from '../../results/diagnosis/timeline.ts';
+import { sum } from '../../results/stats/index.ts';
+
+/** kube-apiserver's compactions put a line into etcd's log every five minutes. Two rotated files can be twice that apart. */
+const MAX_SILENCE_S = 600;
+
+export interface Coverage {
+  /** The time of the member that was seen least. Undefined if no source has times. */
+  readonly eachS: number | undefined;
+  /** Members of which only other programs tell. */
+  readonly unseen: readonly string[];
+  /** Members that were seen for a part of the time, and from when to when. */
+  readonly partlySeen: readonly (SeenTime & { readonly seenS: number })[];
+}
+
+export function seenTimes({
+  seen,
+  members,
+  durationS,
+  observedS = durationS,
+  isUndated,
+}: Timeline): readonly SeenTime[] {
+  if (isUndated === true) return [];
+  return seen ?? members.map(({ name }) => ({ member: name, t: durationS - observedS, endT: durationS }));
+}
+
+/** For how long some member was seen. Each of them shows the elections of all. */
+export function anySeenS(timeline: Timeline): number {
+  return lengthS(seenTimes(timeline));
+}
+
+export function coverageOf(timeline: Timeline): Coverage {
+  const times = seenTimes(timeline);
+  const members = timeline.members.flatMap(({ name }) => {
+    const own = times.filter(({ member }) => member === name);
+    if (own.length === 0) return [];
+    const t = Math.min(...own.map((time) => time.t));
+    const endT = Math.max(...own.map((time) => time.endT));
+    return { member: name, t, endT, seenS: lengthS(own) };
+  });
+  const isSeen = (name: string): boolean =>
+    [members, timeline.samples].some((all) => all.some(({ member }) => member === name));
+  return {
+    eachS: members.length === 0 ? undefined : Math.min(...members.map(({ seenS }) => seenS)),
+    unseen: times.length === 0 ? [] : timeline.members.flatMap(({ name }) => (isSeen(name) ? [] : name)),
+    partlySeen: members.filter(({ seenS }) => timeline.durationS - seenS > MAX_SILENCE_S),
+  };
+}
+
+function lengthS(times: readonly SeenTime[]): number {
+  const joined: { t: number; endT: number }[] = [];
+  for (const { t, endT } of times.toSorted((a, b) => a.t - b.t)) {
+    const last = joined.at(-1);
+    if (last !== undefined && t - last.endT <= MAX_SILENCE_S) last.endT = Math.max(last.endT, endT);
+    else joined.push({ t, endT });
+  }
+  return sum(joined, ({ t, endT }) => endT - t);
+}

@@ -1,0 +1,113 @@
+/** Support bundles and kernel logs of Talos, and what a green answer covers. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { zipOf } from '../../support/zip.ts';
+import { casePath, caseText, fromFiles, offline, START_MS, zap } from './support.ts';
+
+const BUNDLE = readdirSync(casePath('talos-bundle'), { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.log'))
+  .map((name) => ({ name, text: readFileSync(join(casePath('talos-bundle'), name), 'utf8') }));
+
+const etcdLog = (node: string, text: string) => ({ name: `${node}/service-logs/etcd.log`, text });
+const quiet = (fromS: number, toS: number) => zap(fromS, 'compact tree index') + zap(toS, 'compact tree index');
+
+function dmesg(node: string, atS: number) {
+  const line = (afterS: number, state: string) =>
+    `user: warning: [${new Date(START_MS + 1000 * (atS + afterS)).toISOString()}]: [talos] service[etcd]${state}\n`;
+  const text = line(0, '(Starting): Starting service') + line(8, '(Running): Health check successful');
+  return { name: `${node}/dmesg.log`, text };
+}
+
+describe('a support bundle', () => {
+  it.each([
+    ['as a folder', () => offline({ log: casePath('talos-bundle') })],
+    ['as a zip', () => fromFiles('log', zipOf(BUNDLE))],
+    [
+      'zipped with its folder',
+      () => fromFiles('log', zipOf(BUNDLE.map((one) => ({ ...one, name: `./support/${one.name}` })))),
+    ],
+  ])('%s names its nodes, and a step that needs no shell', async (_, diagnosed) => {
+    const { cause, member, members, steps } = await diagnosed();
+    expect([cause, member]).toEqual(['disk', '192.0.2.13']);
+    expect(members.map(({ name }) => name)).toEqual(['192.0.2.11', '192.0.2.12', '192.0.2.13']);
+    expect(steps[0]).toMatch(/: etcdmark fleet probe --kubernetes$/);
+  });
+
+  it.each([
+    ['write /var/lib/etcd/member/wal/0.wal: input/output error', 'talosctl dmesg'],
+    ['listen tcp :2380: bind: address already in use', 'talosctl netstat'],
+    ['listen tcp 192.0.2.9:2380: bind: cannot assign requested address', 'talosctl get addresses'],
+    ['member count is unequal', 'talosctl etcd members'],
+    ['etcdserver: mvcc: database space exceeded', 'etcdmark runbook recover-space --distribution talos'],
+  ])('with "%s" leads to %s', async (error, command) => {
+    const log = quiet(0, 60) + zap(70, 'failed to start etcd', { level: 'fatal', error });
+    expect((await fromFiles('log', zipOf([etcdLog('cp-1', log)]))).steps.join()).toContain(command);
+  });
+
+  const whole = zipOf(BUNDLE);
+  const withFlippedByte = Buffer.from(whole).fill(whole[80]! ^ 1, 80, 81);
+  const huge = ['a', 'b'].map((name) => ({ name, text: 'x', sizeBytes: 3 * 2 ** 30 }));
+  it.each([
+    ['is cut off', whole.subarray(0, -30), /is a zip that is cut off or damaged/],
+    ['has a flipped byte', withFlippedByte, /cannot be read/],
+    ['unpacks to more than it says', zipOf([{ ...BUNDLE[0]!, sizeBytes: 10 }]), /cannot be read: too many bytes/],
+    ['is too large', zipOf(huge), /over the limit of 4 GiB/],
+    ['has no etcd', zipOf([{ name: 'a.txt', text: 'hello' }]), /has no log of etcd in its 1 file/],
+  ])('is refused if it %s', async (_, zip, message) => {
+    await expect(fromFiles('log', zip)).rejects.toThrow(message);
+  });
+});
+
+it('reports a good start, which tells nothing about the disk', async () => {
+  const { cause, text } = await fromFiles('log', caseText('log-talos-good-start.log'));
+  expect(cause).toBe('unknown');
+  expect(text).toContain('etcd on 192.0.2.11 was ready after 8 s');
+});
+
+describe('a green answer', () => {
+  const spanOf = ({ text }: { text: string }) => /^Nothing was wrong.* in ([^.]+)\./.exec(text)?.[1];
+
+  it('covers only the time of the log of etcd', async () => {
+    const diagnosis = await offline({ log: casePath('talos-short-etcd-log') });
+    expect(spanOf(diagnosis)).toBe('60 min');
+    expect(diagnosis.evidence[0]).toMatch(/^192.0.2.11 was seen for 60 min of 72 h/);
+  });
+
+  it('covers the time of the member that was seen least, and not the time between two files', async () => {
+    const long = etcdLog('cp-1', quiet(0, 36_000));
+    expect(spanOf(await fromFiles('log', zipOf([long, etcdLog('cp-2', quiet(1, 1201))])))).toBe('20 min');
+    const apart = [0, 36_000].map((atS, i) => ({ name: `m1.log.${i}`, text: quiet(atS, atS + 600) }));
+    expect(spanOf(await fromFiles('log', zipOf(apart)))).toBe('20 min');
+  });
+
+  it('leaves out a node without a log of etcd', async () => {
+    const files = [etcdLog('cp-1', quiet(0, 600)), dmesg('cp-2', 0), etcdLog('cp-2', '')];
+    const { text, evidence } = await fromFiles('log', zipOf(files));
+    expect(text).toMatch(/^Nothing was wrong on cp-1 in 10 min/);
+    expect(evidence).toContain('Not seen: etcd on cp-2. Add its log.');
+  });
+
+  it('is never widened by input that cannot show a fault', () =>
+    fc.assert(
+      fc.asyncProperty(
+        fc.integer({ min: 60, max: 20_000 }),
+        fc.array(fc.tuple(fc.constantFrom('cp-1', 'cp-2'), fc.integer({ min: -500_000, max: 500_000 })), {
+          maxLength: 2,
+        }),
+        async (lengthS, boots) => {
+          const own = etcdLog('cp-1', quiet(0, lengthS));
+          const others = [...new Map(boots)].map(([node, atS]) => dmesg(node, atS));
+          const [alone, wider] = [
+            await fromFiles('log', zipOf([own])),
+            await fromFiles('log', zipOf([own, ...others])),
+          ];
+          expect(spanOf(wider)).toBe(spanOf(alone));
+          const verdicts = ({ checks }: typeof alone) => checks.map(({ verdict }) => verdict);
+          expect(verdicts(wider)).toEqual(verdicts(alone));
+        },
+      ),
+      { numRuns: 15 },
+    ));
+});
