@@ -40,14 +40,33 @@ export default tseslint.config(
     },
   },
   {
-    files: ['**/*.js', '**/*.mjs'],
+    files: ['src/harness/wording/**/*.ts'],
+    rules: {
+      '@typescript-eslint/no-restricted-imports': [
+        'error',
+        {
+          patterns: [
+            {
+              group: ['**/judge/**'],
+              // Types, constants and three lookups.
+              allowTypeImports: true,
+              importNamePattern: '^(?!(metricOf|checksOf|roomFor)$)[a-z]',
+              message: 'wording calls no rule: put the figure into the record, or pass it from assemble/',
+            },
+          ],
+        },
+      ],
+    },
+  },
+  {
+    files: ['**/*.js', '**/*.mjs', '**/*.cjs'],
     ...tseslint.configs.disableTypeChecked,
     languageOptions: {
       parserOptions: { projectService: false, project: false, program: null },
       globals: Object.fromEntries(
         [
           ...['AbortController', 'Buffer', 'clearInterval', 'clearTimeout', 'console', 'performance', 'process'],
-          ...['setImmediate', 'setInterval', 'setTimeout', 'URL'],
+          ...['setImmediate', 'setInterval', 'setTimeout', 'URL', 'module'],
         ].map((name) => [name, 'readonly']),
       ),
     },

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { defineConfig } from 'vitest/config';
+import { dirname, resolve } from 'node:path';
+import { defineConfig, type Plugin } from 'vitest/config';
 
 /** Files that take several seconds each. */
 const LONG = [
@@ -14,13 +15,25 @@ const LONG = [
   'test/harness/fleet/{generators,ssh}.test.ts',
   'test/harness/gate/{candidates,ci-files}.test.ts',
   'test/harness/judge/harmless.test.ts',
-  'test/harness/report/wording/settings-text.test.ts',
+  'test/harness/report/settings-text.test.ts',
   'test/harness/probe/{aged-member,faults,fio,real-disk}.test.ts',
   'test/harness/report/browser/**/*.test.ts',
   'test/harness/runner/live/**/*.test.ts',
   'test/harness/store/every-result.test.ts',
   'test/server/{durability,e2e}/**/*.test.ts',
-  // Thousands of random cases.
+  // A real etcd or promtool, or many processes.
+  'test/common/wire/interop/**/*.test.ts',
+  'test/harness/cluster/spawned.test.ts',
+  'test/harness/diagnose/{alerts,watch}.test.ts',
+  'test/released/**/*.test.ts',
+  'test/server/api/*-peer.test.ts',
+  'test/server/auth/matrix.test.ts',
+  'test/server/disk/wal/etcd.test.ts',
+  // Thousands of random cases, or whole plans and probes for each.
+  'test/harness/diagnose/damaged-input.test.ts',
+  'test/harness/judge/disk/properties.test.ts',
+  'test/harness/laws/{gate,never-better,one-answer,plan,same-verdict}.test.ts',
+  'test/harness/results/stats/{paired,scalability-law}.test.ts',
   'test/**/planted-faults.test.ts',
   'test/common/base/ordered-map.test.ts',
   'test/harness/results/histogram.test.ts',
@@ -85,14 +98,30 @@ const WORKERS: Record<string, number> = {
   install: 1,
 };
 
+const SOURCES = resolve(import.meta.dirname, 'src');
+const COMPILED = resolve(import.meta.dirname, 'dist');
+
+/** Node.js runs the compiled files itself. Vitest would call a getter for each use of an import, which makes numeric code several times slower. */
+const fromCompiled: Plugin = {
+  name: 'from-compiled',
+  enforce: 'pre',
+  resolveId(id, importer) {
+    const path = importer && id.startsWith('.') ? resolve(dirname(importer), id) : id;
+    return path.startsWith(`${SOURCES}/`) ? path.replace(SOURCES, COMPILED).replace(/\.ts$/, '.js') : undefined;
+  },
+};
+
 export default defineConfig(({ mode }) => ({
   test: {
     reporters: ['default', './test/support/skipped-reporter.ts'],
     globalSetup: ['test/support/temporary-directory.ts'],
     maxWorkers: WORKERS[mode] ?? 2,
     projects: (MODES[mode] ?? [{ name: 'any', include: ALL }]).map((files) => ({
+      // Their scripts build first. `vi.mock` works only on the sources.
+      plugins: ['short', 'long'].includes(files.name) ? [fromCompiled] : [],
       test: {
         ...files,
+        server: { deps: { external: [/\/dist\/(common|harness|server)\//] } },
         setupFiles: ['test/support/property-seed.ts'],
         // Ends a test that hangs, but not one that is slow on a busy machine.
         testTimeout: 300_000,

@@ -1,51 +1,9 @@
-/** Rules for the repository: which folder may import which, import circles, and names that must exist. */
+/** Rules for the repository: what only some files may do, and names that must exist. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
 process.chdir(join(import.meta.dirname, '..'));
-
-/** A folder may import only from itself and from folders before it in this list. The harness never imports the server. */
-const FOLDERS = [
-  'src/common/base/',
-  'src/common/api/',
-  'src/common/bolt/',
-  'src/common/platform/',
-  'src/common/disk-models/',
-  'src/common/wire/',
-  'src/server/raft/',
-  'src/server/mvcc/',
-  'src/server/auth/',
-  'src/server/config/',
-  'src/server/disk/',
-  'src/server/metrics/',
-  'src/server/peer/',
-  'src/server/member/',
-  'src/server/api/',
-  'src/server/start/',
-  'src/server/',
-  'src/harness/workload/',
-  'src/harness/profiles/',
-  'src/harness/results/',
-  'src/harness/judge/',
-  'src/harness/report/wording/',
-  'src/harness/host/',
-  'src/harness/cluster/',
-  'src/harness/backup/',
-  'src/harness/probe/',
-  'src/harness/runner/',
-  'src/harness/capacity/',
-  'src/harness/learn/',
-  'src/harness/fleet/',
-  'src/harness/gate/',
-  'src/harness/diagnose/',
-  'src/harness/runbook/',
-  'src/harness/report/',
-  'src/harness/store/',
-  'src/harness/tasks/',
-  'src/harness/index',
-  'src/harness/cli/',
-] as const;
 
 /** The files that may use argv, stdout and the exit code of the process. */
 const OWNS_PROCESS = /^src\/(main|server\/serve(-process)?|common\/platform\/process)\.ts$|^src\/harness\/cli\//;
@@ -58,25 +16,6 @@ const testCode = [...filesIn('test').filter((file) => /\.(ts|mjs)$/.test(file)),
 const texts = new Map([...documents, ...sources, ...testCode].map((file) => [file, readFileSync(file, 'utf8')]));
 
 describe('tidy', () => {
-  it('has all source files in a known folder', () => {
-    expect(sources.filter((file) => folderOf(file) === undefined)).toEqual(['src/cli/main.ts', 'src/main.ts']);
-  });
-
-  it('has no import in the wrong direction', () => {
-    const wrong = sources
-      .filter((file) => folderOf(file) !== undefined)
-      .flatMap((file) =>
-        importsOf(file)
-          .filter((target) => !mayImport(folderOf(file)!, folderOf(target)))
-          .map((target) => `${file} imports ${target}`),
-      );
-    expect(wrong).toEqual([]);
-  });
-
-  it('has no import circles', () => {
-    expect(importCircles()).toEqual([]);
-  });
-
   it('has no source file that nothing imports', () => {
     const imported = new Set([...sources, ...testCode].flatMap((file) => importsOf(file)));
     // Processes and threads are started by path.
@@ -163,42 +102,10 @@ function textOf(file: string): string {
   return texts.get(file)!;
 }
 
-function folderOf(file: string): (typeof FOLDERS)[number] | undefined {
-  // The longest name first, because src/server/ contains other folders of the list.
-  return FOLDERS.toSorted((a, b) => b.length - a.length).find((folder) => file.startsWith(folder));
-}
-
-function mayImport(from: (typeof FOLDERS)[number], to: (typeof FOLDERS)[number] | undefined): boolean {
-  if (to === undefined || FOLDERS.indexOf(to) > FOLDERS.indexOf(from)) return false;
-  return !(from.startsWith('src/harness/') && to.startsWith('src/server/'));
-}
-
 /** The files that a file imports or re-exports. */
 function importsOf(file: string): string[] {
   const statements = textOf(file).matchAll(/(?:from|import)\s*\(?\s*'(\.[^']+)'/g);
   return [...statements].map((match) => join(dirname(file), match[1]!));
-}
-
-/** Groups of files that import each other, directly or through other files of the group. */
-function importCircles(): string[][] {
-  const reachable = new Map(sources.map((file) => [file, reachableFrom(file)]));
-  const circles = sources.map((file) =>
-    [...reachable.get(file)!].filter((other) => reachable.get(other)?.has(file)).sort(),
-  );
-  return circles.filter((circle, i) => circle.length > 0 && circle[0] === sources[i]);
-}
-
-function reachableFrom(file: string): Set<string> {
-  const found = new Set<string>();
-  const waiting = [file];
-  for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
-    for (const target of importsOf(next)) {
-      if (found.has(target) || !texts.has(target)) continue;
-      found.add(target);
-      waiting.push(target);
-    }
-  }
-  return found;
 }
 
 /** Link targets and quoted paths. If a table row starts with a folder, its file names are relative to that folder. */

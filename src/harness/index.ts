@@ -1,9 +1,9 @@
 /** The public API, which docs/api.md describes. What is exported here must work in every later release. */
 /// <reference types="node" preserve="true" />
+import { worstProbe } from './assemble/probe.ts';
 import type { Diagnosis } from './results/diagnosis/schema.ts';
 import { UsageError } from '../common/base/errors.ts';
-import { worstProbe } from './report/wording/probe.ts';
-import { SETTING_FORMATS, type SettingFormat } from './report/wording/settings-text.ts';
+import { SETTING_FORMATS, type SettingFormat } from './report/settings-text.ts';
 import {
   answered,
   render as renderOne,

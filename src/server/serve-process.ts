@@ -1,6 +1,6 @@
 /**
- * The program that the harness starts for each member. It runs the file that `src/bundle.mjs` makes of the server, with the bytecode
- * of an earlier start. `src/bundle.mjs` also turns this file into a CommonJS file, because Node.js loads those faster than modules.
+ * The program that the harness starts for each member. It runs the file that `deploy/build/bundle.mjs` makes of the server, with the bytecode
+ * of an earlier start. `deploy/build/bundle.mjs` also turns this file into a CommonJS file, because Node.js loads those faster than modules.
  * Together this saves a fifth of a member's start.
  */
 import { createHash } from 'node:crypto';

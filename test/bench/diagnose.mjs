@@ -22,7 +22,7 @@ import { freePorts } from '../../dist/harness/cluster/ports.js';
 import { httpGet } from '../../dist/harness/cluster/index.js';
 import { realClock } from '../../dist/common/platform/clock.js';
 import { hostTree } from '../../dist/harness/host/tree.js';
-import { findCause } from '../../dist/harness/report/wording/diagnosis/document.js';
+import { findCause } from '../../dist/harness/assemble/diagnosis.js';
 import { watchCluster } from '../../dist/harness/diagnose/watch.js';
 import { diagnose } from '../../dist/harness/index.js';
 import { familyCounters } from '../../dist/harness/host/processes.js';

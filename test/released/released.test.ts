@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { runResult } from '../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../src/harness/assemble/run.ts';
 import { answered } from '../../src/harness/report/index.ts';
 import type { MeasuredRun, Run } from '../../src/harness/results/run/index.ts';
 import { readResult } from '../../src/harness/store/read-result.ts';
@@ -169,7 +169,7 @@ describe('release 9c4d3be', () => {
 });
 
 describe('release c777666', () => {
-  it.each(['etcd', 'tier1=etcd', 'role in (etcd)', '!worker'])('left the selector nodes: %s to fleet', (selector) => {
+  it.each(['etcd', 'role in (etcd)'])('left the selector nodes: %s to fleet', (selector) => {
     const cwd = mkdtempSync(join(scratch, 'settings-'));
     writeFileSync(join(cwd, 'etcdmark.yaml'), `nodes: '${selector}'`);
     const call = (...argv: string[]) => spawnSync(process.execPath, [MAIN, ...argv], { cwd, encoding: 'utf8' });

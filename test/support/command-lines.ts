@@ -1,8 +1,8 @@
 /** Reads printed command lines as a shell and etcdmark would. */
 import { typedTexts, valuesOf } from '../../src/harness/cli/command-line.ts';
-import { GLOBAL_OPTIONS } from '../../src/harness/cli/command.ts';
-import { COMMANDS } from '../../src/harness/cli/program.ts';
+import { GLOBAL_OPTIONS } from '../../src/harness/cli/global-options.ts';
 import { existingDirectory, type OptionTable, type Values } from '../../src/harness/tasks/options.ts';
+import { COMMANDS } from './commands.ts';
 
 /** The words up to a comment, a redirection or the next command. */
 export function wordsOf(line: string): string[] {

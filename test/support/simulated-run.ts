@@ -2,7 +2,7 @@
 import { seededRandom } from '../../src/common/base/random.ts';
 import type { Target } from '../../src/harness/cluster/index.ts';
 import type { Reading } from '../../src/harness/cluster/metrics/readings.ts';
-import { runResult } from '../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../src/harness/assemble/run.ts';
 import { loadProfile } from '../../src/harness/profiles/load.ts';
 import type { Run } from '../../src/harness/results/run/index.ts';
 import { MemberLog } from '../../src/harness/runner/metrics/member-log.ts';

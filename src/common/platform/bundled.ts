@@ -1,4 +1,4 @@
-/** Finds the programs of the harness that `src/bundle.mjs` has joined, which start in half the time. */
+/** Finds the programs of the harness that `deploy/build/bundle.mjs` has joined, which start in half the time. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
 

@@ -62,7 +62,7 @@ export function reportError(error: unknown, isDebug: boolean, context: CliContex
   return error instanceof UsageError ? EXIT.wrongCall : EXIT.couldNot;
 }
 
-/** `src/bundle.mjs` defines it in the files that it makes. They are all in one folder. */
+/** `deploy/build/bundle.mjs` defines it in the files that it makes. They are all in one folder. */
 declare const IS_BUNDLE: boolean | undefined;
 
 /**
@@ -70,7 +70,7 @@ declare const IS_BUNDLE: boolean | undefined;
  * `dist/`, even when the caller runs from `src/`.
  */
 export function compiledEntry(path: string): URL {
-  // The executable file (src/executable.mjs) contains the code of its threads.
+  // The executable file (deploy/build/executable.mjs) contains the code of its threads.
   if (sea.isSea()) return new URL(`data:text/javascript;base64,${Buffer.from(sea.getAsset(path)).toString('base64')}`);
   if (typeof IS_BUNDLE !== 'undefined') return new URL(basename(path), import.meta.url);
   // src/common/platform and dist/common/platform are equally deep.

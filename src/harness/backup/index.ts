@@ -2,27 +2,25 @@
 import { basename } from 'node:path';
 import { BoltDamage } from '../../common/bolt/reader.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
-import { judgeBackup, type BackupEvidence } from '../judge/index.ts';
-import { wordedBackup } from '../report/wording/backup.ts';
+import type { BackupEvidence } from '../judge/index.ts';
 import type { ProgressReporter, Step } from '../results/progress.ts';
-import { worstVerdict } from '../results/run/index.ts';
 import { inspectBackup } from './inspect.ts';
 import { filePassS } from './pace.ts';
 import { restoreBackup, type RestoreOptions, type RestorePhase } from './restore.ts';
 import { NotUnpacked, withUnpacked } from './unpack.ts';
-import type { BackupDocument } from '../results/documents.ts';
 
 export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
   readonly progress: ProgressReporter;
   /** Accept a database that was copied from a data directory. */
   readonly skipHashCheck: boolean;
-  /** A backup fails if it has fewer keys than this share of the largest other one. */
-  readonly minShare: number;
   /** Other backups of the same etcd, which are not checked themselves. */
   readonly previous: readonly string[];
 }
 
-export async function checkBackups(files: readonly string[], options: CheckOptions): Promise<BackupDocument> {
+export async function tryBackups(
+  files: readonly string[],
+  options: CheckOptions,
+): Promise<Record<'previous' | 'beside', BackupEvidence[]>> {
   // A wrong name is reported before minutes are spent on the other files.
   for (const path of [...files, ...options.previous]) nodeDisk().open(path, 'read').close();
   const [ofPrevious, ofFiles] = [options.previous.map(stepsOf), files.map(stepsOf)];
@@ -34,16 +32,7 @@ export async function checkBackups(files: readonly string[], options: CheckOptio
   for (const steps of ofPrevious) previous.push(await checkFile(steps, false, options));
   const beside: BackupEvidence[] = [];
   for (const steps of ofFiles) beside.push(await checkFile(steps, true, options));
-  const results = beside.map((one) => ({
-    file: one.file,
-    ...wordedBackup(judgeBackup(one, { previous, beside }, options.minShare)),
-    ...one.figures,
-    ...(one.restored && { restoreS: one.restored.restoreS }),
-  }));
-  const { file: _file, ...last } = results.at(-1)!;
-  const verdict = worstVerdict(results.map((one) => one.verdict));
-  const { text } = results.findLast((one) => one.verdict === verdict)!;
-  return { schemaVersion: 1, kind: 'backup', ...last, verdict, text, files: results };
+  return { previous, beside };
 }
 
 interface FileSteps extends Readonly<Record<'reading' | RestorePhase, Step>> {

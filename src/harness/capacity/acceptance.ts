@@ -1,8 +1,8 @@
 /** What a volume is accepted against. */
-import { plannedSize } from './chosen.ts';
+import { plannedSize } from '../judge/plan/chosen.ts';
 import { diskNeed, MOST_SAVED_S } from '../judge/plan/index.ts';
 import type { PlannedNeeds } from '../results/run/index.ts';
-import type { Plan } from './document.ts';
+import type { Plan } from '../results/plan.ts';
 
 /** The load at the end of the plan. Plans of earlier releases have no minimum, so theirs follows from their load. */
 export function plannedNeeds(plan: Plan): PlannedNeeds {

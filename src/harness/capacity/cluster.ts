@@ -2,7 +2,7 @@
 import { assumed, type Figure, type Input, measured, type Read } from './estimate.ts';
 import { keepsLogUntilSnapshot, type PresentDatabase } from '../judge/index.ts';
 import type { LoadObjects, Settings } from '../results/run/index.ts';
-import type { Contents, Plan } from './document.ts';
+import type { Contents, Plan } from '../results/plan.ts';
 import { PODS_PER_NODE } from '../workload/index.ts';
 
 /** A number that depends on figures. It reads them through `read`, so that an estimate can vary them. */
@@ -74,6 +74,7 @@ export interface Cluster {
   /** The kinds that decide the use of pages and the mean size of a write; by default `kinds`. */
   readonly mix?: readonly ObjectKind[];
   readonly inputs?: readonly Input[];
+  readonly ratesOrigin?: Input['origin'];
   readonly warnings?: readonly string[] | undefined;
   /** How long a sync of the write-ahead log takes, if it was measured. */
   readonly syncMs?: Figure;

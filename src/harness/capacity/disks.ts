@@ -13,6 +13,7 @@ import {
   type Volume,
 } from '../../common/disk-models/index.ts';
 import { judgeModel, longestModelledMs } from '../judge/index.ts';
+import type { JudgedOffer } from '../judge/plan/computed.ts';
 import {
   diskNeed,
   type DiskLoad,
@@ -22,9 +23,7 @@ import {
   speedOf,
   speedUnder,
 } from '../judge/plan/index.ts';
-import { fitText } from '../report/wording/disk-models.ts';
 import { firstTrue } from '../results/stats/index.ts';
-import type { Offer } from './document.ts';
 
 /** `given` is what its name fixes, as in `gp3:100GiB`. Only a disk that was named has it. */
 export type Candidate = DiskModel & { readonly given?: Partial<Volume> };
@@ -120,7 +119,7 @@ function limitOf(value: number): number | null {
   return Number.isFinite(value) ? value : null;
 }
 
-export function offerOf(disk: Sized, demand: Demand): Offer {
+export function offerOf(disk: Sized, demand: Demand): JudgedOffer {
   const { name, confidence, sources, sized, savedS } = disk;
   const { type } = productOfDisk(disk);
   const usable = speedUnder(disk, demand.load);
@@ -133,7 +132,7 @@ export function offerOf(disk: Sized, demand: Demand): Offer {
     sources,
     note: disk.note,
     verdict,
-    text: fitText(ruling),
+    ruling,
     ...fit,
     growthFactor: growthFactor(disk, demand.resizedLoad),
     syncP50Ms: modelQuantileMs(disk, 0.5),

@@ -1,5 +1,5 @@
 /** Figures that are known only roughly, and estimates that are computed from them. */
-import type { Estimate, Plan } from './document.ts';
+import type { Estimate, Plan } from '../results/plan.ts';
 
 export type Input = Plan['inputs'][number];
 export type Origin = Input['origin'];

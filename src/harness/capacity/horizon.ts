@@ -1,8 +1,9 @@
 /** How far a cluster can grow. It is resized for that, so what it has only once does not grow, and every start gives the same answer. */
 import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
+import type { ComputedNeeds } from '../judge/plan/computed.ts';
 import { KUBERNETES_MOST, MOST_DATABASE_BYTES } from '../judge/plan/index.ts';
 import { scaled, type Cluster } from './cluster.ts';
-import type { ClusterNeeds, Estimate, Plan } from './document.ts';
+import type { Estimate, Plan } from '../results/plan.ts';
 import { times } from './estimate.ts';
 import { databaseSize, type Overhead } from './needs.ts';
 
@@ -16,7 +17,7 @@ type Limit = { readonly growth: Estimate; readonly limit: Plan['carries']['limit
 export function carriedSize(
   cluster: Cluster,
   overhead: Overhead,
-  { disks, order, quotaBytes }: ClusterNeeds,
+  { order, quotaBytes }: ComputedNeeds,
 ): Plan['carries'] {
   const { nodes, pods } = cluster;
   const database = growthUntil(cluster, overhead, MOST_DATABASE_BYTES);
@@ -32,7 +33,7 @@ export function carriedSize(
     limits.push({ growth: { value: Math.sqrt(low * high), low, high, because }, limit: 'load' });
   }
   if (order.volumeLimit !== undefined) {
-    const spread = { value: 1, low: 1 / VOLUME_SPREAD, high: VOLUME_SPREAD, because: [disks[0]!.text] };
+    const spread = { value: 1, low: 1 / VOLUME_SPREAD, high: VOLUME_SPREAD, because: [] };
     limits.push({ growth: times(spread, order.volumeLimit.growthFactor), limit: 'disk' });
   }
   const { growth, limit } = limits.reduce((least, one) => (one.growth.value < least.growth.value ? one : least));

@@ -1,7 +1,7 @@
 /**
  * Capacity: what an etcd needs for a cluster, how far the cluster can grow, and which disks carry it.
  *
- * A `Cluster` lists the kinds of objects with their number, size and writes. `makePlan` computes everything else from it. Nothing here
+ * A `Cluster` lists the kinds of objects with their number, size and writes. `computePlan` computes everything else from it. Nothing here
  * measures: inputs are `Figure`s with a range and a source, and each result says which of them moves it most.
  */
 export {
@@ -14,15 +14,15 @@ export {
   type Size,
 } from './cluster.ts';
 export { PODS_PER_NODE } from '../workload/index.ts';
-export { chosenIn, plannedSize, presentIn, verdictOf } from './chosen.ts';
+export { chosenIn, plannedSize, presentIn, verdictOf } from '../judge/plan/chosen.ts';
 export type { Candidate } from './disks.ts';
-export type { Contents, Estimate, Offer, Plan } from './document.ts';
+export type { Contents, Estimate, Offer, Plan } from '../results/plan.ts';
 export type { Input } from './estimate.ts';
 export type { GivenObjects } from './given-objects.ts';
-export { GUIDE_SOURCE, USUAL_HORIZON } from './order.ts';
+export { USUAL_HORIZON } from './order.ts';
 export { plannedNeeds } from './acceptance.ts';
 export { DRIVE_YEARS } from '../judge/plan/machine.ts';
-export { makePlan, todaysLoad, usualQuotaBytes, type PlanOptions } from './plan.ts';
+export { computePlan, todaysLoad, usualQuotaBytes, type PlanOptions } from './plan.ts';
 export { onUsualCluster } from './loads.ts';
 export { trendOf, withTrend } from './from-history.ts';
 export { capacityFacts, clusterOfRun } from './from-run.ts';

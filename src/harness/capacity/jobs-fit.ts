@@ -4,7 +4,7 @@ import { KUBERNETES_MOST } from '../judge/plan/index.ts';
 import { firstTrue } from '../results/stats/index.ts';
 import { bytesUnderQuota } from '../judge/quota.ts';
 import { grown, resized, type Cluster, type ObjectKind } from './cluster.ts';
-import type { Estimate, Plan } from './document.ts';
+import type { Estimate, Plan } from '../results/plan.ts';
 import { databaseSize, type Overhead } from './needs.ts';
 
 /** Source: the shortest time in the manual of Tekton's pruner. */

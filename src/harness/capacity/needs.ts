@@ -6,7 +6,7 @@ import { sum } from '../results/stats/index.ts';
 import { assumed, estimate, type Figure, measured, readValue, type Read } from './estimate.ts';
 import { COMPACT_EVERY_S, LOG_ENTRIES, USUAL_MIX, type Cluster, type ObjectKind, type Quantity } from './cluster.ts';
 import { type PageUse, pageUse } from './pages.ts';
-import type { Estimate, Needs } from './document.ts';
+import type { Estimate, Needs } from '../results/plan.ts';
 
 /** The usual length of `/registry/pods/NAMESPACE/NAME`. */
 const KEY_BYTES = 60;
@@ -63,21 +63,24 @@ export interface Overhead {
   readonly file: Figure;
 }
 
-/** The simulation takes long, and every size of a cluster with a `mix` has the same result. */
-const overheads = new WeakMap<readonly ObjectKind[], Overhead>();
+/** The simulation takes long, and a plan asks for the same objects several times. */
+const overheads = new Map<string, Overhead>();
+const MAX_OVERHEADS = 1_000;
 
 /** What the simulation gives for the usual objects and compactions. test/harness/capacity/pages.test.ts repeats it. */
 const USUAL_PAGE_USE = { used: 1.2270521228082056, file: 1.279676490440075 };
 
 export function overheadOf(cluster: Cluster): Overhead {
-  const { mix, compactEveryS, isPacked } = cluster;
-  if (mix === undefined) return simulatedOverhead(cluster);
-  if (mix === USUAL_MIX) {
-    const isUsual = compactEveryS === COMPACT_EVERY_S && !isPacked;
-    return isUsual ? overheadFrom(USUAL_PAGE_USE) : simulatedOverhead(cluster);
-  }
-  if (!overheads.has(mix)) overheads.set(mix, simulatedOverhead(cluster));
-  return overheads.get(mix)!;
+  const { kinds, mix = kinds, compactEveryS, isPacked = false } = cluster;
+  if (mix === USUAL_MIX && compactEveryS === COMPACT_EVERY_S && !isPacked) return overheadFrom(USUAL_PAGE_USE);
+  const figures = mix.map((kind) => [
+    ...[kind.valueBytes, kind.updatesPerS, kind.createsPerS].map((quantity) => quantity(readValue)),
+    ...[keptCount(kind, readValue), kind.keyBytes, kind.sizeSigma],
+  ]);
+  const key = JSON.stringify([figures, compactEveryS, isPacked]);
+  if (overheads.size >= MAX_OVERHEADS) overheads.clear();
+  if (!overheads.has(key)) overheads.set(key, simulatedOverhead(cluster));
+  return overheads.get(key)!;
 }
 
 function simulatedOverhead({ kinds, mix = kinds, compactEveryS, isPacked = false }: Cluster): Overhead {

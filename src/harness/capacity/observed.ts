@@ -101,6 +101,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     sizeOf(kind, observed).value *
     (kind.count + 2 * settings.compactEveryS * ((kind.updatesPerS ?? 0) + (kind.createsPerS ?? 0)));
   const largest = new Set(kinds.toSorted((a, b) => weightOf(b) - weightOf(a)).slice(0, MOST_VARIED_KINDS));
+  const ratesOrigin = kinds.some(({ updatesPerS }) => updatesPerS !== undefined) ? origin : 'assumed';
   const inputs: Input[] = [
     ...(observed.inputs ?? []),
     ...(origin !== 'measured' && !observed.usualCluster
@@ -108,10 +109,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
       : []),
     { name: 'numbers of objects', origin },
     { name: 'sizes of objects', origin: hasSizes ? origin : 'assumed' },
-    {
-      name: 'rates of writes',
-      origin: kinds.some(({ updatesPerS }) => updatesPerS !== undefined) ? origin : 'assumed',
-    },
+    { name: 'rates of writes', origin: ratesOrigin },
   ];
   const sizes = new Map<string, Figure>();
   const cluster: Cluster = {
@@ -123,6 +121,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
     warnings: [...warnings, ...rateWarnings],
     hasKubernetes: observed.retention === undefined,
     inputs,
+    ratesOrigin,
     contents: observed.contents,
     jobs: observed.jobs,
     leftOut: observed.leftOut,

@@ -1,6 +1,7 @@
 /** What to order for each member: room for bursts, lists and maintenance at the end of the plan. */
 import { providerOf, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS, quotaFor } from '../judge/index.ts';
+import type { ComputedNeeds } from '../judge/plan/computed.ts';
 import { cpusFor, machineOf, memoryBytesFor } from '../judge/plan/machine.ts';
 import {
   bestOf,
@@ -18,7 +19,6 @@ import {
 } from '../judge/plan/index.ts';
 import { adviseQuota, bytesUnderQuota } from '../judge/quota.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
-import { BEYOND_LIMITS } from '../report/wording/disk-models.ts';
 import { formatShare, type Headroom } from '../results/run/index.ts';
 import { grown, LOG_ENTRIES, logEntriesOf, scaled, type Cluster } from './cluster.ts';
 import { type Candidate, isVolume, offerOf, orderable, raised, type Sized, sizedFor } from './disks.ts';
@@ -26,15 +26,12 @@ import { readValue } from './estimate.ts';
 import { hasAssumedSizes } from './jobs-fit.ts';
 import { databaseSize, logOf, needsOf, type Overhead } from './needs.ts';
 import { stepsOf } from './steps.ts';
-import type { ClusterNeeds, Estimate } from './document.ts';
+import type { ClusterNeeds, Estimate } from '../results/plan.ts';
 
 export const USUAL_HORIZON = { months: 24, growthPerMonth: 0.02 };
 export const USUAL_GROWTH = (1 + USUAL_HORIZON.growthPerMonth) ** USUAL_HORIZON.months;
 /** The least that is planned for, because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
 export const USUAL_BURST_FACTOR = 3;
-
-export const GUIDE_SOURCE =
-  'etcd, hardware recommendations: https://github.com/etcd-io/website/blob/f45bc9589983/content/en/docs/v3.5/op-guide/hardware.md';
 
 /** Its examples for AWS. */
 const GUIDE = [
@@ -62,7 +59,7 @@ interface OrderOptions {
   readonly tested?: { readonly cluster: Cluster; readonly headroom: Headroom } | undefined;
 }
 
-export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOptions): ClusterNeeds {
+export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOptions): ComputedNeeds {
   const { growth, disks, prices, isStrict } = options;
   const last = grown(cluster, growth);
   const databaseBytes = databaseSize(last, overhead);
@@ -114,7 +111,7 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
     quotaBytes: quotaRange(databaseBytes, cluster),
     diskSizeBytes: sizeBytes,
     machineMemoryBytes,
-    disks: isInDoubt ? offers.map((offer) => withoutPass(offer, BEYOND_LIMITS)) : offers,
+    disks: isInDoubt ? offers.map(withoutPass) : offers,
     order: {
       ...need,
       cpus: cpus.recommended,

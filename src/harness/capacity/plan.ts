@@ -2,11 +2,12 @@
 import { UsageError } from '../../common/base/errors.ts';
 import { providerOf, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { DEFAULT_THRESHOLDS, plannedTimeouts } from '../judge/index.ts';
+import type { ComputedNeeds, ComputedPlan } from '../judge/plan/computed.ts';
 import { type DiskLoad, isBeyond, MOST_DATABASE_BYTES } from '../judge/plan/index.ts';
 import { formatBytes, formatMs, formatNumber, formatSeconds, type Headroom } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertPlannable } from './bounds.ts';
-import { chosenIn, presentIn, verdictOf } from './chosen.ts';
+import { chosenIn, presentIn, verdictOf } from '../judge/plan/chosen.ts';
 import { grown, resized, type Cluster, type Size } from './cluster.ts';
 import type { Candidate } from './disks.ts';
 import { estimate, type Figure, type Input } from './estimate.ts';
@@ -17,7 +18,7 @@ import { withMeasuredSize } from './measured-size.ts';
 import { databaseOf, databaseSize, type Overhead, overheadOf } from './needs.ts';
 import { diskLoadOf, limitOf, orderFor, USUAL_BURST_FACTOR, USUAL_GROWTH, USUAL_HORIZON } from './order.ts';
 import { remediesFor } from './remedies.ts';
-import type { ClusterNeeds, Estimate, KindNeeds, Needs, Plan } from './document.ts';
+import type { Estimate, KindNeeds, Needs, Plan } from '../results/plan.ts';
 
 export interface PlanOptions {
   readonly cluster: Cluster;
@@ -45,7 +46,7 @@ type Dates = Plan['quotaReached'];
 
 const { quotaFullShare, rttAcrossZones } = DEFAULT_THRESHOLDS;
 
-export function makePlan(options: PlanOptions): Plan {
+export function computePlan(options: PlanOptions): ComputedPlan {
   assertPlannable(options);
   const { source, disks, growthPerMonth, nowMs, target, headroom, objects = [] } = options;
   const named = disks.flatMap(({ name, confidence }) => (confidence === 'measured' ? [] : name));
@@ -164,9 +165,8 @@ function completed(cluster: Cluster, objects: readonly GivenObjects[], overhead:
 }
 
 function inputsOf({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] {
-  const { inputs = [], measured, burstFactor = 0 } = cluster;
+  const { inputs = [], measured, burstFactor = 0, ratesOrigin = 'assumed' } = cluster;
   // Only a profile or a history has stronger bursts than usual, and they come from where its rates do.
-  const ratesOrigin = inputs.find(({ name }) => name === 'rates of writes')?.origin ?? 'assumed';
   const burstOrigin = burstFactor < USUAL_BURST_FACTOR ? 'assumed' : ratesOrigin;
   return [
     ...(measured
@@ -191,7 +191,7 @@ function inputsOf({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] {
 }
 
 /** In a cluster that exists, a value is only pasted if the present one is known. */
-function settingsOf({ present, settings = {} }: Cluster, needs: ClusterNeeds, rttMs: number): Plan['settings'] {
+function settingsOf({ present, settings = {} }: Cluster, needs: ComputedNeeds, rttMs: number): Plan['settings'] {
   const onlyDisk = needs.disks.length === 1 ? needs.disks[0] : undefined;
   const { heartbeatMs, electionMs } = plannedTimeouts(
     rttMs,

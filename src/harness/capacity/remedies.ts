@@ -1,16 +1,14 @@
 /** What makes a database smaller. */
 import { type Remedy, worthwhile } from '../judge/plan/index.ts';
-import { remedyText } from '../report/wording/remedies.ts';
 import { EVENT_TTL_S, none, type Cluster, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { databaseOf, type Overhead } from './needs.ts';
-import type { Plan } from './document.ts';
 
 /** Assumed: events must last until somebody looks, and a paged list must end before its revision is compacted. */
 const SHORTEST = { eventTtlS: 900, compactEveryS: 60 };
 
 /** Changes that make the database smaller, in the order of what they cost: flags first, then the applications. */
-export function remediesFor(cluster: Cluster, overhead: Overhead, largest: string): Plan['remedies'] {
+export function remediesFor(cluster: Cluster, overhead: Overhead, largest: string): Remedy[] {
   const bytesOf = (one: Cluster): number => databaseOf({ ...one, present: undefined }, overhead)(readValue);
   const before = bytesOf(cluster);
   const changed = (name: string, change: (kind: ObjectKind) => Partial<ObjectKind>): Cluster => ({
@@ -41,9 +39,9 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
     { id: 'smaller-objects', kind: largest, savesBytes: savedBy(trimmed) },
     { id: 'move-events', savesBytes: savedBy(withoutEvents) },
   ];
-  return worthwhile(all, before)
-    .filter(({ id }) => cluster.hasKubernetes !== false || id === 'free-unexplained' || id === 'smaller-objects')
-    .map((remedy) => ({ id: remedy.id, text: remedyText(remedy, undefined), savesBytes: remedy.savesBytes }));
+  return worthwhile(all, before).filter(
+    ({ id }) => cluster.hasKubernetes !== false || id === 'free-unexplained' || id === 'smaller-objects',
+  );
 }
 
 /** No source tells the flag, but few events for their rate show that it is below the default. */

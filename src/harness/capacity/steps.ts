@@ -2,7 +2,7 @@
 import type { Speed } from '../../common/disk-models/index.ts';
 import { diskNeed, feltOn, writesOf } from '../judge/plan/index.ts';
 import { type Demand, orderable, priceOf, type Sized } from './disks.ts';
-import type { ClusterNeeds } from './document.ts';
+import type { ClusterNeeds } from '../results/plan.ts';
 
 type Order = ClusterNeeds['order'];
 

@@ -9,14 +9,15 @@ import { showProgress, type Progress, type TextOptions } from '../report/index.t
 import type { Verdict } from '../results/run/index.ts';
 import { writeNewFile } from '../store/new-file.ts';
 import { commandText, type TaskContext } from '../tasks/context.ts';
-import { grouped, isPositional, toggle, type OptionTable, type Values } from '../tasks/options.ts';
+import { isPositional, type OptionTable, type Values } from '../tasks/options.ts';
 import { typedTexts, valuesOf } from './command-line.ts';
+import { GLOBAL_OPTIONS } from './global-options.ts';
 import { assertNoInput, inputsOf, type Input } from './inputs.ts';
 import { prepareOutputs, withForce } from './outputs.ts';
 import { SETTINGS_FILE } from './settings.ts';
 import { foreignTexts, unusedTexts } from './unused.ts';
 
-/** One command of `etcdmark`. Make it with `defineCommand` and list it in program.ts. */
+/** One command of `etcdmark`. Make it with `defineCommand` and list it in summaries.ts and load-command.ts. */
 export interface Command {
   readonly name: string;
   /** One line, for `etcdmark --help`. */
@@ -54,14 +55,6 @@ export interface CommandContext extends Omit<CliContext, 'stdout' | 'stderr'>, T
   /** Writes the file of an option that is declared with `writes('file', ...)`. */
   readonly save: (flag: string, path: string, text: string) => Promise<void>;
 }
-
-export const GLOBAL_OPTIONS = grouped('Options of every command', {
-  json: toggle('--json', 'Print one JSON document on stdout instead of text'),
-  quiet: toggle('--quiet', 'Show no progress; probe prints one line'),
-  verbose: toggle('--verbose', 'Log each step to stderr as JSON lines'),
-  color: toggle('--color', 'Print text without colour; the variable NO_COLOR does the same', true),
-  debug: toggle('--debug', 'Show a stack trace with an error'),
-});
 
 interface Definition<Table extends OptionTable> extends Omit<Command, 'run'> {
   readonly options: Table;

@@ -1,9 +1,9 @@
-/** The program in one executable file: the commands that start no members. src/executable.mjs builds it. */
+/** The program in one executable file: the commands that start no members. deploy/build/executable.mjs builds it. */
 import { LOAD_PROCESS } from '../runner/index.ts';
+import { COMMAND_LOADERS } from './load-command.ts';
 import { runAsProcess } from './own-process.ts';
-import { COMMANDS } from './program.ts';
 
-const COMMAND_NAMES = [
+const WITHOUT_MEMBERS = [
   'probe',
   'fleet',
   'disks',
@@ -20,5 +20,7 @@ const COMMAND_NAMES = [
 if (process.argv[2] === LOAD_PROCESS) {
   void import('../runner/worker/load-process.ts');
 } else {
-  void runAsProcess(COMMANDS.filter(({ name }) => COMMAND_NAMES.includes(name)));
+  void runAsProcess(
+    Object.fromEntries(Object.entries(COMMAND_LOADERS).filter(([name]) => WITHOUT_MEMBERS.includes(name))),
+  );
 }

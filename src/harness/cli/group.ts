@@ -1,7 +1,8 @@
 /** A command with subcommands, such as `fleet probe`. Each has its own options and its own help. */
 import { isPositional, type Option, type OptionTable } from '../tasks/options.ts';
 import { splitFlag, typedTexts } from './command-line.ts';
-import { GLOBAL_OPTIONS, type Command } from './command.ts';
+import type { Command } from './command.ts';
+import { GLOBAL_OPTIONS } from './global-options.ts';
 
 interface Group extends Pick<Command, 'name' | 'summary' | 'examples'> {
   /** One positional argument, which chooses the subcommand. */

@@ -2,8 +2,10 @@
 import type { Argv } from 'yargs';
 import { isPositional, oneOfText, type Option, type OptionTable } from '../tasks/options.ts';
 import { newYargs, usage } from './command-line.ts';
-import { GLOBAL_OPTIONS, type Command } from './command.ts';
+import type { Command } from './command.ts';
+import { GLOBAL_OPTIONS } from './global-options.ts';
 import { wordOf } from './group.ts';
+import { type CommandName, SUMMARIES } from './summaries.ts';
 
 const WIDTH = 100;
 /** Longer choices stand in the description. */
@@ -11,19 +13,20 @@ const MOST_PLACEHOLDER_COLUMNS = 24;
 const PURPOSE = 'Qualifies disks for etcd, finds performance regressions in CI, and plans capacity.';
 
 /** The commands of the three jobs, with what each answers. */
-const JOBS = new Map([
-  ['probe', 'Qualify a disk'],
-  ['gate', 'Gate changes in CI'],
-  ['plan', 'Plan capacity'],
-]);
+const JOBS = [
+  { name: 'probe', job: 'Qualify a disk', example: '/var/lib/etcd' },
+  { name: 'gate', job: 'Gate changes in CI', example: '--baseline 3.6.16 --candidate ./bin/etcd' },
+  { name: 'plan', job: 'Plan capacity', example: '--nodes 500 --provider aws' },
+] as const;
 
-export function programHelp(commands: readonly Command[]): Promise<string> {
+export function programHelp(commands: readonly string[]): Promise<string> {
   const help = helpOf('<command>', PURPOSE, []).scriptName('');
-  const jobs = [...JOBS.keys()].flatMap((job) => commands.filter(({ name }) => name === job));
-  const column = Math.max(...[...JOBS.values()].map(({ length }) => length));
-  const starts = jobs.map(({ name, examples }) => `  ${JOBS.get(name)!.padEnd(column)}  etcdmark ${examples[0]![0]}`);
+  const jobs = JOBS.filter(({ name }) => commands.includes(name));
+  const column = Math.max(...JOBS.map(({ job }) => job.length));
+  const starts = jobs.map(({ name, job, example }) => `  ${job.padEnd(column)}  etcdmark ${name} ${example}`);
   help.usage(`\nThe three jobs:\n${starts.join('\n')}`);
-  for (const { name, summary } of new Set([...jobs, ...commands])) help.command(name, summary);
+  for (const name of new Set([...jobs.map((one) => one.name), ...commands]))
+    help.command(name, SUMMARIES[name as CommandName]);
   return help.epilogue("'etcdmark <command> --help' shows the options of a command, with examples.").getHelp();
 }
 

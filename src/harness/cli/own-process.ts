@@ -7,12 +7,12 @@ import { isatty } from 'node:tty';
 import { asError, errorCode } from '../../common/base/errors.ts';
 import { EXIT, processContext, projectText } from '../../common/platform/process.ts';
 import { reason } from '../store/new-file.ts';
-import type { Command } from './command.ts';
+import type { CommandLoaders } from './load-command.ts';
 import { runProgram } from './program.ts';
 import { hostTree, attempt } from '../host/tree.ts';
 
 /** Sets the exit code. Call it once, because it handles the signals. */
-export async function runAsProcess(commands?: readonly Command[]): Promise<void> {
+export async function runAsProcess(commands?: CommandLoaders): Promise<void> {
   const { version } = JSON.parse(projectText('package.json')) as { version: string };
   const context = processContext(version);
   const hangUp = new AbortController();

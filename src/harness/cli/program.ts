@@ -5,69 +5,21 @@ import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { decodeText, readUserBytes } from '../../common/platform/user-file.ts';
 import { EXIT, reportError, type CliContext } from '../../common/platform/process.ts';
 import { bisectCodeOfError, isBisecting } from './bisect.ts';
-import { GLOBAL_OPTIONS, type Command } from './command.ts';
-import { adviseCommand } from './commands/advise.ts';
-import { alertsCommand } from './commands/alerts.ts';
-import { assessCommand } from './commands/assess.ts';
-import { backupCommand } from './commands/backup.ts';
-import { clusterCommand } from './commands/cluster.ts';
-import { compareCommand } from './commands/compare.ts';
-import { completionCommand, completions } from './commands/completion.ts';
-import { diagnoseCommand } from './commands/diagnose.ts';
-import { disksCommand } from './commands/disks.ts';
-import { fleetCommand } from './commands/fleet.ts';
-import { gateCommand } from './commands/gate.ts';
-import { learnCommand } from './commands/learn.ts';
-import { planCommand } from './commands/plan.ts';
-import { probeCommand } from './commands/probe.ts';
-import { profilesCommand } from './commands/profiles.ts';
-import { reportCommand } from './commands/report.ts';
-import { runbookCommand } from './commands/runbook.ts';
-import { runCommand } from './commands/run.ts';
+import type { Command } from './command.ts';
+import { GLOBAL_OPTIONS } from './global-options.ts';
 import { meantBy } from './group.ts';
 import { commandHelp, programHelp } from './help.ts';
 import type { TaskContext } from '../tasks/context.ts';
 import { oneOfText } from '../tasks/options.ts';
+import { loadCommands, COMMAND_LOADERS, type CommandLoaders } from './load-command.ts';
 import { SETTINGS_FILE, settingsOf, withoutTyped } from './settings.ts';
 import { parseWords } from './command-line.ts';
-
-/** Listed here for `--help` only: main.ts hands `serve` to the server, whose flags are etcd's. */
-const serveCommand: Command = {
-  name: 'serve',
-  summary: 'Run one bundled member in place of the etcd binary, with the flags of etcd',
-  examples: [['serve --name m1 --data-dir /tmp/m1', 'A cluster of one member']],
-  options: {},
-  run: () => Promise.reject(new UsageError('serve must be the first argument: etcdmark serve [flags of etcd]')),
-};
-
-/** In the order of `etcdmark --help`. */
-export const COMMANDS: readonly Command[] = [
-  assessCommand,
-  probeCommand,
-  fleetCommand,
-  runCommand,
-  disksCommand,
-  planCommand,
-  learnCommand,
-  gateCommand,
-  diagnoseCommand,
-  backupCommand,
-  runbookCommand,
-  alertsCommand,
-  compareCommand,
-  profilesCommand,
-  reportCommand,
-  adviseCommand,
-  clusterCommand,
-  completionCommand,
-  serveCommand,
-];
 
 /** Runs one command line. Never throws and never exits the process. */
 export async function runProgram(
   argv: readonly string[],
   context: CliContext & Pick<TaskContext, 'timeCpu' | 'warmUpS'>,
-  commands = COMMANDS,
+  commands: CommandLoaders = COMMAND_LOADERS,
 ): Promise<number> {
   // What the variables and etcdmark.yaml add to the call.
   const settings: string[] = [];
@@ -82,31 +34,34 @@ export async function runProgram(
 async function dispatch(
   argv: readonly string[],
   context: CliContext,
-  commands: readonly Command[],
+  commands: CommandLoaders,
   words: string[],
 ): Promise<number> {
   const print = (text: string): number => {
     context.stdout.write(`${text}\n`);
     return EXIT.done;
   };
-  if (argv[0] === '--get-yargs-completions') return print(completions(argv.slice(2), commands, context.env));
+  if (argv[0] === '--get-yargs-completions') {
+    const { completions } = await import('./commands/completion.ts');
+    return print(completions(argv.slice(2), await loadCommands(commands), context.env));
+  }
   const at = commandIndex(argv, commands);
   const name = argv[at];
   const rest = argv.filter((_, i) => i !== at);
   if (name === 'version' || rest.includes('--version')) return print(context.version);
   const isHelp = rest.includes('--help') || rest.includes('-h');
   if (name === undefined || (name === 'help' && rest.length === 0)) {
-    if (isHelp || name === 'help') return print(await programHelp(commands));
+    if (isHelp || name === 'help') return print(await programHelp(Object.keys(commands)));
     throw new UsageError('a command is missing: see etcdmark --help');
   }
-  const command = findCommand(name === 'help' ? rest[0]! : name, commands);
+  const command = await findCommand(name === 'help' ? rest[0]! : name, commands);
   if (isHelp || name === 'help' || endsWithHelp(command, rest)) return print(await commandHelp(meantBy(command, rest)));
   return runWithSettings(command, rest, context, words);
 }
 
 /** Flags and their values may stand before the command: `--json true profiles`. -1 if there is no command. */
-function commandIndex(argv: readonly string[], commands: readonly Command[]): number {
-  const names = ['help', 'version', ...commands.map(({ name }) => name)];
+function commandIndex(argv: readonly string[], commands: CommandLoaders): number {
+  const names = ['help', 'version', ...Object.keys(commands)];
   const mayBeValue = (i: number): boolean => /^--[^=]+$/.test(argv[i - 1] ?? '');
   const at = argv.findIndex((word, i) => names.includes(word) || !(word.startsWith('-') || mayBeValue(i)));
   return at === -1 ? argv.findIndex((word) => /^[a-z]+$/.test(word)) : at;
@@ -125,11 +80,14 @@ async function runWithSettings(
   context: CliContext,
   words: string[],
 ): Promise<number> {
+  const fileText = readSettings();
+  // A setting may belong to any command.
+  const hasSettings = fileText !== undefined || Object.keys(context.env).some((name) => name.startsWith('ETCDMARK_'));
   const input = {
     env: context.env,
-    fileText: readSettings(),
+    fileText,
     command,
-    commands: COMMANDS,
+    commands: hasSettings ? await loadCommands() : [command],
     globalOptions: GLOBAL_OPTIONS,
     onEmpty: (name: string): void => {
       context.stderr.write(
@@ -170,10 +128,9 @@ function readSettings(): string | undefined {
   }
 }
 
-function findCommand(name: string, commands: readonly Command[]): Command {
-  const found = commands.find((command) => command.name === name);
-  if (found !== undefined) return found;
-  const names = commands.map((command) => command.name);
+function findCommand(name: string, commands: CommandLoaders): Promise<Command> {
+  if (Object.hasOwn(commands, name)) return commands[name]!();
+  const names = Object.keys(commands);
   const meant = nearest(name, names);
   const hint = meant === undefined ? `use ${oneOfText(names)}` : `did you mean ${meant}?`;
   throw new UsageError(`unknown command '${name}': ${hint}`);

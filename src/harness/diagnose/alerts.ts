@@ -1,5 +1,4 @@
 /** Alerts and a dashboard for Prometheus and Grafana, with the limits that the diagnosis uses. */
-import { stringify } from 'yaml';
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../cluster/metrics/names.ts';
 import { DEFAULT_THRESHOLDS, ETCD_MIXIN, type Limit, type Thresholds } from '../judge/thresholds.ts';
 import type { Alert } from '../results/documents.ts';
@@ -238,29 +237,6 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       source: limits.pendingEvents.source,
     },
   ];
-}
-
-function ruleGroups(all: readonly Alert[]): object {
-  const rules = all.map(({ name, severity, value, comparison, limit, and, forMinutes, text, nextStep, source }) => ({
-    alert: name,
-    expr: `${value} ${comparison} ${limit}${and === undefined ? '' : ` and ${and}`}`,
-    for: `${forMinutes}m`,
-    labels: { severity },
-    annotations: { summary: text, description: `Next step: ${nextStep}. Source of the limit: ${source}.` },
-  }));
-  return { groups: [{ name: 'etcdmark', rules }] };
-}
-
-/** A rule file of Prometheus. */
-export function rulesText(all: readonly Alert[]): string {
-  return stringify(ruleGroups(all), { lineWidth: 0 });
-}
-
-/** The same rules for the Prometheus operator, which selects them by `labels`. */
-export function prometheusRuleText(all: readonly Alert[], labels: readonly (readonly [string, string])[]): string {
-  const metadata = { name: 'etcdmark', ...(labels.length > 0 && { labels: Object.fromEntries(labels) }) };
-  const head = { apiVersion: 'monitoring.coreos.com/v1', kind: 'PrometheusRule', metadata };
-  return stringify({ ...head, spec: ruleGroups(all) }, { lineWidth: 0, compat: 'yaml-1.1' });
 }
 
 const PANEL = { width: 12, height: 8 };

@@ -14,12 +14,12 @@ import { seededRandom } from '../../common/base/random.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { etcdDirectory } from '../host/installation.ts';
 import { listenersAt, listenersOf } from '../host/listeners.ts';
+import type { MeasuredProbe } from '../judge/index.ts';
 import {
   hostTree,
   liveEtcdAt,
   memberHealth,
   probePeer,
-  runProbe,
   takeTurns,
   type LiveEtcd,
   type MemberHealth,
@@ -27,6 +27,7 @@ import {
   type ProbeOptions,
   type Tree,
   type Turns,
+  measureProbe,
 } from '../probe/index.ts';
 import type { Environment, Probe } from '../results/run/index.ts';
 import { startGeneratorHere, type FromWorker, type GeneratorProcess, type ToWorker } from '../runner/index.ts';
@@ -113,6 +114,8 @@ export interface AgentOptions {
   readonly environment: Environment;
   /** Aborted by Ctrl-C or SIGTERM. */
   readonly signal: AbortSignal;
+  /** The other end may be another release, so it gets a judged probe, whose format is stable. */
+  readonly probeResult: (measured: MeasuredProbe) => Probe;
   /** The processes of the host are not visible from here. */
   readonly isContainer: boolean;
 }
@@ -173,7 +176,7 @@ async function answer(line: string, calls: AgentCalls, send: (message: AgentMess
   }
 }
 
-function agentCalls({ clock, environment, isContainer }: AgentOptions, end: AbortSignal): AgentCalls {
+function agentCalls({ clock, environment, isContainer, probeResult }: AgentOptions, end: AbortSignal): AgentCalls {
   const generators = new Map<number, GeneratorProcess>();
   let turns: Turns | undefined;
   let listening: Server | undefined;
@@ -213,19 +216,19 @@ function agentCalls({ clock, environment, isContainer }: AgentOptions, end: Abor
     probe: async ({ path = ownDirectory(), ...options }, onProgress) => {
       probing = new AbortController();
       const signal = AbortSignal.any([end, probing.signal]);
-      const probe = await runProbe(
+      const measured = await measureProbe(
         { ...options, path },
         {
           clock,
           random: seededRandom(1),
           signal,
           liveEtcd: etcdAt(path),
-          onPartial: (soFar) => onProgress({ ...soFar, environment }),
+          onPartial: (soFar) => onProgress({ ...probeResult(soFar), environment }),
           onProgress: ({ elapsedS, leftS, p99Ms }) =>
             onProgress({ elapsedS, leftS, ...(p99Ms === undefined ? {} : { p99Ms }) }),
         },
       );
-      return { ...probe, environment };
+      return { ...probeResult(measured), environment };
     },
     stop: () => probing.abort(),
     beginTurns: ({ path = ownDirectory() }) => {

@@ -1,7 +1,7 @@
 /** Why a claim gets no volume, and what is left of a volume when its claim is gone. */
 import { shellWord } from '../../common/base/shell.ts';
+import type { Leftover } from '../results/fleet.ts';
 import { quantityOf } from './class-manifest.ts';
-import type { Leftover } from './document.ts';
 import type { KubernetesEvent } from './kubectl.ts';
 
 /** What `kubectl get pvc -o json` tells about one claim, as far as it is used. */

@@ -11,7 +11,8 @@
 export { serveAgent } from './agent.ts';
 export type { Agent, FleetEnvironment, StartedAgents } from './channel.ts';
 export { printedClassJobs, yamlOf, type ClaimOptions } from './class-manifest.ts';
-export { classesDocument, fleetDocument, type Fleet, type FleetHost, type FleetLimits } from './document.ts';
+export { classesDocument, fleetDocument, type FleetLimits } from '../assemble/fleet.ts';
+export type { Fleet, FleetHost } from '../results/fleet.ts';
 export { generatorsOn } from './generators.ts';
 export type { KubernetesOptions } from './job.ts';
 export { startGeneratorPods, startOnNodes } from './kubernetes.ts';

@@ -6,6 +6,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { errorMessage } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { usualProbeS } from '../probe/index.ts';
+import type { Leftover, MeasuredHost } from '../results/fleet.ts';
 import type { Step } from '../results/progress.ts';
 import type { HostProbeOptions } from './agent.ts';
 import type { FleetEnvironment } from './channel.ts';
@@ -19,7 +20,6 @@ import {
   type KubernetesVolume,
 } from './claims.ts';
 import { claimNameOf, classJob, lifeS, type ClaimOptions } from './class-manifest.ts';
-import type { Leftover, MeasuredHost } from './document.ts';
 import {
   AGENT_JOB,
   jobName,

@@ -3,10 +3,10 @@ import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { formatAddress } from '../../common/base/network.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { usualProbeS } from '../probe/index.ts';
+import type { FailedLink, FleetMeasurement, MeasuredHost, RoundTrip } from '../results/fleet.ts';
 import type { Step } from '../results/progress.ts';
 import type { HostProbeOptions, MemberState } from './agent.ts';
 import type { Agent, FleetEnvironment } from './channel.ts';
-import type { FailedLink, FleetMeasurement, MeasuredHost, RoundTrip } from './document.ts';
 import { findSharedStorage, sharedStorageStep } from './shared-storage.ts';
 
 export interface FleetPlan {

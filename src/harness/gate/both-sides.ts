@@ -7,7 +7,6 @@ import { latencyOfBuckets } from '../results/run/buckets.ts';
 import type { Snapshot } from '../results/run/index.ts';
 import { SIDES, type Side } from '../results/gate.ts';
 import { faultOfAnswers, faultOfSyncs, faultsOfMember, type Fault, type SideFault } from '../judge/gate/faults.ts';
-import { faultText } from '../report/wording/gate.ts';
 import {
   SliceTarget,
   startRestored,
@@ -36,7 +35,7 @@ export class SideFailure extends Error {
   readonly fault: SideFault;
 
   constructor(side: Side, fault: Fault) {
-    super(`the ${side} ${faultText(fault)}`);
+    super(`the ${side} failed: ${'message' in fault ? fault.message : fault.id}`);
     this.fault = { ...fault, side };
   }
 }

@@ -8,7 +8,7 @@ import type { GatePlan, Scenario } from './scenarios.ts';
 export function coverageNotes(
   plan: GatePlan,
   scenarioOf: ReadonlyMap<MetricName, Scenario>,
-  results: readonly MetricResult[],
+  results: readonly Pick<MetricResult, 'metric' | 'action' | 'obstacle'>[],
 ): string[] {
   const judged = results.filter(({ action, obstacle }) => action === 'fail' && !obstacle).map(({ metric }) => metric);
   const limited = results

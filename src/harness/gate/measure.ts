@@ -1,14 +1,13 @@
 /** Measures a gate until it is decided or its time is up: first the pairs, then the rounds in which both sides stay up. */
-import { OperationError, UsageError } from '../../common/base/errors.ts';
+import { UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
-import { decide, isUndecided } from '../judge/gate/decide.ts';
+import { decide, isUndecided, type Decision } from '../judge/gate/decide.ts';
 import { SIDES, type GateDocument, type Pair, type Round } from '../results/gate.ts';
 import type { ProgressReporter } from '../results/progress.ts';
 import { isToBlame } from '../judge/gate/faults.ts';
 import { isOfStage, METRIC_NAMES, type MetricName, type Rule } from '../judge/gate/metrics.ts';
 import { nextPair } from '../judge/gate/next-pair.ts';
 import { failedMetrics } from '../judge/gate/ranking.ts';
-import { wordedDecision, type WordedDecision } from '../report/wording/gate.ts';
 import { SideLog, sideFailuresOf } from './both-sides.ts';
 import { coverageNotes } from './coverage.ts';
 import { explainPairs, explainRounds, mostExplainS, type Explained, type ExplainOptions } from './explain.ts';
@@ -24,10 +23,11 @@ export interface GateOptions extends ExplainOptions {
 }
 
 export interface GateMeasurement
-  extends
-    WordedDecision,
-    Pick<SideLog, 'versions' | 'snapshots'>,
-    Pick<GateDocument, 'durationS' | 'pairs' | 'rounds' | 'partial'> {
+  extends Pick<SideLog, 'versions' | 'snapshots'>, Pick<GateDocument, 'durationS' | 'pairs' | 'rounds' | 'partial'> {
+  /** The gate asks the judge after each pair, to know what to measure next. This is its last answer. */
+  readonly decision: Decision;
+  readonly coverage: readonly string[];
+  readonly warnings: readonly string[];
   readonly explained?: Explained | undefined;
 }
 
@@ -43,7 +43,7 @@ export function assertMeasurable(rules: readonly Rule[], sides: readonly TargetS
   );
 }
 
-/** Throws OperationError if the baseline cannot be measured. A candidate that cannot be measured fails the gate. */
+/** Throws SideFailure if the baseline cannot be measured. A candidate that cannot be measured fails the gate. */
 export async function measureGate(options: GateOptions): Promise<GateMeasurement> {
   const { signal } = options;
   const gate = new Gate(options);
@@ -55,11 +55,12 @@ export async function measureGate(options: GateOptions): Promise<GateMeasurement
     });
     // The pairs are judged before the profiler is on.
     measured = gate.judged();
-    if (options.mayExplain && !signal.aborted) measured = { ...measured, explained: await gate.explain(measured) };
+    if (options.mayExplain && !signal.aborted)
+      measured = { ...measured, explained: await gate.explain(measured.decision) };
   } finally {
     await gate.pairMeter.close();
   }
-  return { ...measured, notes: [...measured.notes, ...gate.log.warnings] };
+  return measured;
 }
 
 class Gate {
@@ -106,7 +107,7 @@ class Gate {
     const { scenarioOf, memberOf } = this.pairMeter;
     const planned = { ...(plan.scenarios.length > 0 && { pairs }), ...(this.roundMeter && { rounds }) };
     const evidence = { ...planned, faults: log.faults, isCutShort: signal.aborted };
-    const decision = wordedDecision(decide(evidence, this.rules()), pairs.length);
+    const decision = decide(evidence, this.rules());
     const results = decision.results.map((result) => ({
       ...result,
       member: memberOf.get(result.metric),
@@ -114,20 +115,20 @@ class Gate {
     }));
     const leftOut = [...plan.leftOut, ...[...log.unseen].map((member) => `the disk of ${member} (no metrics)`)];
     return {
-      ...decision,
-      results,
+      decision: { ...decision, results },
       durationS: this.elapsedS(),
       versions: log.versions,
       snapshots: log.snapshots,
       pairs,
       ...(rounds.length > 0 && { rounds }),
       partial: signal.aborted,
-      notes: [...coverageNotes({ ...plan, leftOut }, scenarioOf, results), ...decision.notes],
+      coverage: coverageNotes({ ...plan, leftOut }, scenarioOf, results),
+      warnings: log.warnings,
     };
   }
 
   /** Undefined if no metric failed. */
-  async explain({ results }: WordedDecision): Promise<Explained | undefined> {
+  async explain({ results }: Decision): Promise<Explained | undefined> {
     const { options, pairMeter, roundMeter } = this;
     // The time of an election is spent waiting, under no load.
     const metric = failedMetrics(results).find((one) => one.metric !== 'failoverMs')?.metric;
@@ -223,7 +224,7 @@ class Gate {
         const failures = sideFailuresOf(error);
         faults.push(...failures.map(({ fault }) => fault));
         const blamed = failures.find(({ fault }) => isToBlame(fault, faults));
-        if (blamed?.fault.side === 'baseline') throw new OperationError(blamed.message);
+        if (blamed?.fault.side === 'baseline') throw blamed;
         if (blamed !== undefined) return undefined;
         const haveBothFailed = SIDES.every((side) =>
           faults.some((one) => one.side === side && one.kind === 'unserved'),

@@ -5,7 +5,7 @@
  * A result is judged once, when it has been measured, and stores what was decided. Limits that several rules share are in `thresholds.ts`.
  */
 export { adviceForAll, isOfProbe, LOADS_MISSING, loadReasons, loadVerdict, missingLoads } from './assessment.ts';
-export { overloadsSharedDisk, sharingMembers } from './run/disks.ts';
+export { overloadsSharedDisk } from './run/disks.ts';
 export { isMiss } from './run/reasons.ts';
 export { timeSpent } from './run/time-spent.ts';
 export { saturation } from './saturation.ts';

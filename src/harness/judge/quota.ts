@@ -1,4 +1,5 @@
 /** Which quota a database needs, and which one to set. */
+import { QUOTA_REASONS } from '../results/plan.ts';
 import { quotaWithin } from './disk/volume.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
@@ -43,9 +44,6 @@ export interface QuotaFacts extends PresentDatabase {
   readonly isMeasured: boolean;
   readonly volumeBytes?: number | undefined;
 }
-
-/** What decided the quota to set. */
-export const QUOTA_REASONS = ['objects', 'operators', 'volume', 'maximum'] as const;
 
 export type QuotaAdvice = {
   readonly id: (typeof QUOTA_REASONS)[number];

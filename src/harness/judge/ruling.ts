@@ -1,4 +1,4 @@
-/** The one kind of record that the judge gives. It has codes and figures, but no sentence: report/wording/ words it. */
+/** The one kind of record that the judge gives. It has codes and figures, but no sentence: wording/ words it. */
 import type { Check, Verdict } from '../results/run/index.ts';
 
 /** `Id` is its code. `Figures` is what else its words need. */

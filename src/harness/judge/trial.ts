@@ -1,6 +1,6 @@
 /** Whether a target held one rate in the search for its highest. A trial is judged as any run is. */
+import { sharingMembers } from '../results/run/describe.ts';
 import type { Headroom, Reason, Run } from '../results/run/index.ts';
-import { sharingMembers } from './run/disks.ts';
 import { isMiss } from './run/reasons.ts';
 
 export interface Miss extends Pick<Headroom, 'limit' | 'isLowerBound'> {

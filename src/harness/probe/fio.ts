@@ -2,12 +2,11 @@
 import { execa } from 'execa';
 import { OperationError, UsageError, errorCode, errorMessage } from '../../common/base/errors.ts';
 import { percentileMs } from '../judge/disk/fio-times.ts';
-import { formatMs, formatNumber, isMeasured } from '../results/run/index.ts';
 import type { Latency, Probe } from '../results/run/index.ts';
 import { median, ratioOf, sum } from '../results/stats/index.ts';
 import { parseFioOutput } from './fio-output.ts';
 import { findRecipe } from './recipes/index.ts';
-import { runProbe } from './run-probe.ts';
+import { measureProbe } from './run-probe.ts';
 import type { ProbeEnvironment, ProbeOptions } from './setup.ts';
 import { makeScratch, probedDirectory } from './scratch.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
@@ -70,7 +69,7 @@ export async function compareWithFio(
   const flags = [...(findRecipe(options.recipe ?? '')?.fioFlags ?? []), `--runtime=${sliceS}`, ...rateFlags];
   const ofFio = (): Promise<FioFigures> => runFio(probedDirectory(options.path), flags, signal);
   const ofEtcdmark = async (): Promise<Latency> =>
-    (await runProbe({ ...options, durationS: sliceS }, { ...environment, watchBeforeMs: 0 })).walFsyncMs;
+    (await measureProbe({ ...options, durationS: sliceS }, { ...environment, watchBeforeMs: 0 })).document.walFsyncMs;
   const pairs: { readonly fio: FioFigures; readonly own: Latency }[] = [];
   try {
     for (let i = 0; i < count && signal?.aborted !== true; i++) {
@@ -102,16 +101,4 @@ export function comparedFigures(pairs: readonly { readonly fio: FioFigures; read
     p50Ratio: ratio('p50Ms', 'p50'),
     p99Ratio: ratio('p99Ms', 'p99'),
   };
-}
-
-/** How fio's results differ, and whether that may be chance. Undefined if fio did not run beside the probe. */
-export function fioText({ fio, recipe, walFsyncMs }: Probe): string | undefined {
-  if (fio === undefined || recipe === 'fio' || !isMeasured(walFsyncMs)) return undefined;
-  const measured = `${fio.version} measured p50 ${formatMs(fio.p50Ms)} and p99 ${formatMs(fio.p99Ms)}`;
-  if (fio.pairs === undefined || fio.p99Ratio === undefined) return `${measured}.`;
-  const { ratio, low, high } = fio.p99Ratio;
-  const isChance = fio.pairs < PAIRS.count || (low <= 1 && high >= 1);
-  const range = `${formatNumber(low)} to ${formatNumber(high)}`;
-  const meaning = isChance ? 'The difference may be chance.' : 'This is more than chance.';
-  return `${measured}. In ${fio.pairs} alternate pairs, the p99 of etcdmark was ${formatNumber(ratio)} times that of fio (${range}). ${meaning}`;
 }

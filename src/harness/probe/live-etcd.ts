@@ -8,7 +8,6 @@ import { readingOf, type Reading } from '../cluster/metrics/readings.ts';
 import { latencyOfBuckets } from '../results/run/buckets.ts';
 import { metricsAddresses, type MetricsAddress, type MetricsAddresses } from '../host/metrics-addresses.ts';
 import { liveVerdict } from '../judge/index.ts';
-import { countOf, formatMs, formatNumber, isMeasured } from '../results/run/index.ts';
 import type { Probe } from '../results/run/index.ts';
 import type { LiveEtcd, Tree } from '../host/index.ts';
 
@@ -84,26 +83,4 @@ async function firstReading<T>(
     }
   }
   return { unreadable };
-}
-
-/** What a running etcd means for the probe, as clauses. */
-export function liveEtcdTexts({ liveEtcd }: Pick<Probe, 'liveEtcd'>): string[] {
-  if (liveEtcd === undefined) return [];
-  const { pid, evidence, pacedToPerS, walFsyncMs, unreadable } = liveEtcd;
-  const who = pid === undefined ? evidence : `an etcd runs here (pid ${pid})`;
-  const own = isMeasured(walFsyncMs)
-    ? ownLatencyText(walFsyncMs.count, walFsyncMs.p99)
-    : unreadable && `its own fsync latency is unknown (${unreadable})`;
-  return [
-    pacedToPerS === undefined ? who : `paced to ${formatNumber(pacedToPerS)} syncs/s because ${who}`,
-    ...(own === undefined ? [] : [own]),
-  ];
-}
-
-/** With fewer samples, the p99 is just the slowest sync. */
-const LEAST_SAMPLES_FOR_P99 = 100;
-
-function ownLatencyText(count: number, p99Ms: number): string {
-  if (count < LEAST_SAMPLES_FOR_P99) return `it has made only ${countOf(count, 'sync')} since its start`;
-  return `its own fsync p99 since its start is ${formatMs(p99Ms)} (${countOf(count, 'sample')})`;
 }

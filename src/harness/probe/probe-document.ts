@@ -1,9 +1,8 @@
-/** Puts the measurement and the facts about the volume together, and has them judged. */
+/** Puts the measurement and the facts about the volume together. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { Preallocation } from '../../common/base/disk.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
 import { judgeP99, type MeasuredProbe, type Window } from '../judge/index.ts';
-import { probeResult } from '../report/wording/probe.ts';
 import { clusterField, isMeasured, type Latency, PROBE_SCHEMA_VERSION, type Probe } from '../results/run/index.ts';
 import type { DiskCounters, VolumeFacts, Writer } from '../host/index.ts';
 import type { RecipeResult } from './recipes/recipe.ts';
@@ -24,7 +23,7 @@ interface DocumentParts extends ProbeSetup, Outcome, Pick<Observations, 'clockSt
   readonly preparation: Preallocation | undefined;
 }
 
-export function probeDocument(parts: DocumentParts): Probe {
+export function probeDocument(parts: DocumentParts): MeasuredProbe {
   const { result, budget, facts, liveEtcd } = parts;
   const { main } = result;
   const { method, ...rest } = result.probe;
@@ -84,14 +83,14 @@ export function probeDocument(parts: DocumentParts): Probe {
     platform: process.platform,
     live: liveEtcd,
   };
-  return probeResult({
+  return {
     document,
     observations,
     windows,
     duration: { givenS, flag },
     hasOwnBudget: parts.recipe.budget !== undefined,
     isLikeFio,
-  });
+  };
 }
 
 /** Without a WAL, the commits themselves are the judged syncs. A recipe of fio tells what fio would say, which knows no waiting writes. */

@@ -7,6 +7,7 @@ import { pause } from '../../common/platform/clock.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { countersBetween, diskCounters, hostTree, otherWriters, processWrites, stolenSeconds } from '../host/index.ts';
 import { attempt, type Tree } from '../host/tree.ts';
+import type { MeasuredProbe } from '../judge/index.ts';
 import { shareOfTime, sum } from '../results/stats/index.ts';
 import type { Probe } from '../results/run/index.ts';
 import { explainFailure } from './failure.ts';
@@ -14,7 +15,7 @@ import { measure, type Second, type Measurement } from './load/measurement.ts';
 import { workerRunner, type WorkerRunner } from './load/worker-runner.ts';
 import { probeDocument, type Outcome } from './probe-document.ts';
 import { measureOptions, type RecipeContext } from './recipes/recipe.ts';
-import { makeScratch, probedDirectory, type Scratch } from './scratch.ts';
+import { makeScratch, type Scratch } from './scratch.ts';
 import {
   type ProbeEnvironment,
   type ProbeOptions,
@@ -27,33 +28,6 @@ import {
 /** Source: stat(2). */
 const BLOCK_BYTES = 512;
 
-/**
- * Probes the volumes one after another, because volumes often share a controller, a network or burst credits. All paths are checked
- * before the first probe. A signal ends the rest. With `onFailure`, the others are still probed after a path has failed.
- */
-export async function runProbes(
-  paths: readonly string[],
-  options: Omit<ProbeOptions, 'path'>,
-  environment: Omit<ProbeEnvironment, 'onProgress'> & {
-    readonly onProgress?: (progress: ProbeProgress, pathIndex: number) => void;
-  },
-  onFailure?: (error: OperationError) => void,
-): Promise<Probe[]> {
-  for (const path of paths) probedDirectory(path);
-  const probes: Probe[] = [];
-  for (const [i, path] of paths.entries()) {
-    if (i > 0 && environment.signal?.aborted === true) break;
-    const onProgress = (progress: ProbeProgress): void => environment.onProgress?.(progress, i);
-    try {
-      probes.push(await runProbe({ ...options, path }, { ...environment, onProgress }));
-    } catch (error) {
-      if (onFailure === undefined || !(error instanceof OperationError)) throw error;
-      onFailure(error);
-    }
-  }
-  return probes;
-}
-
 /** About how long one probe takes. It ends sooner on a disk that has failed, and may go on near a limit. */
 export function usualProbeS(options: Pick<ProbeOptions, 'recipe' | 'durationS'>): number {
   return options.durationS ?? recipeOf(options).durationS;
@@ -65,7 +39,7 @@ export function usualProbeS(options: Pick<ProbeOptions, 'recipe' | 'durationS'>)
  * Throws UsageError for an invalid path or recipe, and OperationError if the path is not writable or the disk fails. If the signal
  * aborts after the first samples, the Probe is marked as partial.
  */
-export async function runProbe(given: ProbeOptions, environment: ProbeEnvironment): Promise<Probe> {
+export async function measureProbe(given: ProbeOptions, environment: ProbeEnvironment): Promise<MeasuredProbe> {
   const { clock, tree = hostTree(), disk = nodeDisk(), watchBeforeMs = 1000 } = environment;
   const setup = await setUpProbe(given, environment, tree);
   const { path, recipe, facts } = setup;
@@ -78,7 +52,7 @@ export async function runProbe(given: ProbeOptions, environment: ProbeEnvironmen
     const countersBefore = diskCounters(tree, names);
     const writesBefore = processWrites(tree);
     const runner = environment.runner ?? workerRunner(disk);
-    const probeOf = (outcome: Outcome): Probe =>
+    const probeOf = (outcome: Outcome): MeasuredProbe =>
       probeDocument({
         ...setup,
         ...outcome,

@@ -7,9 +7,10 @@ import type { Disk } from '../../common/base/disk.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import type { Random } from '../../common/base/random.ts';
 import { findLiveEtcds, hostTree, volumeFacts, type LiveEtcd, type Tree, type VolumeFacts } from '../host/index.ts';
-import { limitsOf, USUAL_CONFIDENCE } from '../judge/index.ts';
+import { limitsOf, USUAL_CONFIDENCE, type MeasuredProbe } from '../judge/index.ts';
+import { liveEtcdTexts } from '../results/run/describe.ts';
 import type { Probe, StatedCluster } from '../results/run/index.ts';
-import { liveEtcdTexts, readLiveEtcd, type ReadMetrics } from './live-etcd.ts';
+import { readLiveEtcd, type ReadMetrics } from './live-etcd.ts';
 import type { WorkerRunner } from './load/worker-runner.ts';
 import { WAL_BUDGETS, type Budget } from './recipes/budgets.ts';
 import { findRecipe, RECIPES } from './recipes/index.ts';
@@ -62,7 +63,7 @@ export interface ProbeEnvironment {
   readonly random: Random;
   readonly onProgress?: (progress: ProbeProgress) => void;
   /** Gets the Probe so far, after every minute of a step. */
-  readonly onPartial?: ((probe: Probe) => void) | undefined;
+  readonly onPartial?: ((soFar: MeasuredProbe) => void) | undefined;
   readonly signal?: AbortSignal;
   /** By default /proc and /sys of this host. */
   readonly tree?: Tree;

@@ -121,8 +121,18 @@ function assertKnown(parameters: readonly string[], names: readonly string[]): v
   throw new UsageError(`--set ${unknown}: unknown parameter; ${parts.join(' ')}`);
 }
 
-/** YAML takes a bare > for the start of a folded text. */
+/** One command reads the same few profiles many times. */
+const parsedTexts = new Map<string, unknown>();
+const MAX_PARSED_TEXTS = 50;
+
 function profileYaml(text: string, name: string): unknown {
+  if (parsedTexts.size >= MAX_PARSED_TEXTS) parsedTexts.clear();
+  if (!parsedTexts.has(text)) parsedTexts.set(text, parseProfileYaml(text, name));
+  return structuredClone(parsedTexts.get(text));
+}
+
+/** YAML takes a bare > for the start of a folded text. */
+function parseProfileYaml(text: string, name: string): unknown {
   try {
     return parseYaml(text, name, INPUT_LIMITS.profileParts);
   } catch (error) {

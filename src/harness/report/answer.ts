@@ -1,12 +1,13 @@
 /** What a script reads first in a result: its answer in words, and a code for what decided it. */
-import { type Plan, plannedSize } from '../capacity/index.ts';
 import { decidingResult } from '../judge/gate/ranking.ts';
 import { loadReasons } from '../judge/index.ts';
-import { assessmentDecision } from './wording/run/result.ts';
+import { assessmentDecision } from '../assemble/run.ts';
+import { plannedSize } from '../judge/plan/chosen.ts';
+import type { Plan } from '../results/plan.ts';
 import { type Probe, type Run, worstFirst } from '../results/run/index.ts';
 import { flat } from './blocks.ts';
 import { describe } from './render.ts';
-import type { Result } from './result.ts';
+import type { Result } from '../results/result.ts';
 
 /** A text that the result has stored stays. A profile is printed in the form of its file, which has no answer. */
 export function answered<Of extends Result>(result: Of): Of {

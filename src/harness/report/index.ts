@@ -13,5 +13,5 @@ export type { TextOptions } from './formats/text.ts';
 export { renderJUnit } from './junit.ts';
 export { showProgress, type Progress } from './progress.ts';
 export { render, renderText, type RenderOptions } from './render.ts';
-export type { Result, ResultOf } from './result.ts';
+export type { Result, ResultOf } from '../results/result.ts';
 export { planSettingsText, settingsWarning } from './describe/plan-settings.ts';

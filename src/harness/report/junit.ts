@@ -3,8 +3,8 @@ import { UsageError } from '../../common/base/errors.ts';
 import { isOfProbe, loadReasons, missingLoads } from '../judge/index.ts';
 import type { Run, Verdict } from '../results/run/index.ts';
 import { answered } from './answer.ts';
-import type { Result } from './result.ts';
-import { withNext } from './wording/run/reasons.ts';
+import type { Result } from '../results/result.ts';
+import { withNext } from '../wording/run/reasons.ts';
 
 interface Case {
   readonly metric: string;

@@ -24,7 +24,8 @@ import { describeRuns } from './describe/runs.ts';
 import { toMarkdown } from './formats/markdown.ts';
 import { toPage } from './formats/page.ts';
 import { type TextOptions, toText } from './formats/text.ts';
-import type { ReportOptions, Result, ResultOf } from './result.ts';
+import type { Result, ResultOf } from '../results/result.ts';
+import type { ReportOptions } from './options.ts';
 
 type Describe<Of> = (result: Of, options: ReportOptions) => Blocks;
 

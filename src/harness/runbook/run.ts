@@ -7,8 +7,9 @@ import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlClient, type ControlOptions, unlessCompacted } from '../cluster/control/index.ts';
 import { alarmsIn } from '../cluster/members.ts';
 import { countOf, formatBytes, formatCount, formatMs } from '../results/run/index.ts';
+import { stepsText } from '../results/runbook.ts';
 import { PATIENT, statusAt, type ClusterMember, type ClusterState } from './cluster-state.ts';
-import { CHECK_KEY, stepsText, type Action, type NewMember, type Runbook, type Step } from './steps.ts';
+import { CHECK_KEY, type Action, type NewMember, type Runbook, type Step } from './steps.ts';
 
 /** A write must also work while a leader is elected. */
 const CALL_TIMEOUT_MS = 15_000;

@@ -7,7 +7,7 @@ import { grow, replaceMember } from './membership.ts';
 import { lostQuorum, restore } from './recovery.ts';
 import { renewCertificates, upgrade } from './rolling.ts';
 import { defragment, recoverSpace } from './space.ts';
-import { comment, hasAlarm, stepsText, type Details, type Runbook, type Writer } from './steps.ts';
+import { hasAlarm, type Details, type Runbook, type Writer } from './steps.ts';
 import { VENDOR_PAGES, vendorProcedure } from './vendors.ts';
 
 export type { Details, NewMember, Runbook, Snapshot } from './steps.ts';
@@ -61,9 +61,4 @@ export function runbookToRun(name: string, cluster: ClusterState, details: Detai
   if (hasAlarm(cluster, 'CORRUPT'))
     throw new UsageError('--run never clears a CORRUPT alarm: leave it out to see the lines');
   return { name, ...procedure };
-}
-
-/** A text that a shell accepts as it stands. */
-export function runbookText({ name, about, steps }: Runbook): string {
-  return `${[name, ...about].map(comment).join('\n')}\n\n${stepsText(steps)}\n`;
 }

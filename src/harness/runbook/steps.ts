@@ -5,7 +5,7 @@
 import type { z } from 'zod';
 import { OperationError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
-import { flag, listOf, object, text, texts } from '../results/run/fields.ts';
+import { StepSchema, RunbookSchema } from '../results/runbook.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
 
 export type Action =
@@ -24,13 +24,9 @@ export interface NewMember {
   readonly peerUrl: string;
 }
 
-/** `lines` are for a shell, in order, and `note` for people who type them. With `isByHand`, only a person can do it, and `--run` waits. */
-const StepSchema = object({ title: text, note: text.optional(), lines: texts, isByHand: flag.optional() });
 /** `action` is what `--run` does. */
 export type Step = z.infer<typeof StepSchema> & { readonly action?: Action };
 
-/** `about`: what it does, what it costs and to which revision it returns. */
-export const RunbookSchema = object({ name: text, about: texts, steps: listOf(StepSchema) });
 export type Runbook = Omit<z.infer<typeof RunbookSchema>, 'steps'> & { readonly steps: readonly Step[] };
 
 export type Procedure = Omit<Runbook, 'name'>;
@@ -175,18 +171,4 @@ export function assertNotCorrupt(cluster: ClusterState, leaving: readonly Cluste
   throw new OperationError(
     `${damaged?.name ?? 'the cluster'} has a CORRUPT alarm, and clearing it would hide damaged data: see etcdmark runbook ${next}`,
   );
-}
-
-/** A text that a shell accepts as it stands. */
-export function stepsText(steps: readonly Step[]): string {
-  return steps
-    .map(({ title, note, lines }, i) =>
-      [comment(`${i + 1}. ${title}`), ...(note ? note.split(/(?<=\.) /).map(comment) : []), ...lines].join('\n'),
-    )
-    .join('\n\n');
-}
-
-/** A name in a comment must not end the comment. */
-export function comment(text: string): string {
-  return `# ${text.replaceAll(/[\s\p{Cc}]+/gu, ' ')}`;
 }

@@ -11,10 +11,9 @@
  */
 export { assertActionsAllowed } from './actions.ts';
 export { calibrate } from './calibrate.ts';
-export { lengthS, MOST_TRIALS, searchKnee } from './knee.ts';
+export { lengthS, MOST_TRIALS, searchKnee } from '../tasks/knee.ts';
 export { objectiveOf, parseSlo, withObjective } from './objective.ts';
 export { gateProfileNames, loadProfile, loadWhenSet, mistakesIn, profileNames, profileText } from '../profiles/load.ts';
-export { measureRun, type MeasureRunOptions } from './run-profile.ts';
 export { fillDatabase, withCompaction, withRoomFor } from './fill.ts';
 export { timeWrites } from './link-writes.ts';
 export { startRestored, timeUpkeep, type Upkeep } from './restored.ts';

@@ -4,22 +4,11 @@ import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, errorMessage } from '../../common/base/errors.ts';
 import { connectControl, type ControlClient } from '../cluster/control/index.ts';
-import { fullVolume, membersWithMetrics, type Target } from '../cluster/index.ts';
+import { membersWithMetrics, type Target } from '../cluster/index.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
-import { runResult } from '../report/wording/run/result.ts';
 import { PARTIAL_EVERY_MS } from '../results/merged-series.ts';
-import {
-  type Audit,
-  type Facts,
-  faultOf,
-  type Knee,
-  type Probe,
-  type Run,
-  RUN_SCHEMA_VERSION,
-  VOLUME_FULL,
-  type Warning,
-} from '../results/run/index.ts';
+import type { Audit, Warning } from '../results/run/index.ts';
 import { type Profile, fitProfile, measuredMs } from '../workload/index.ts';
 import { assertActionsAllowed, runActions } from './actions.ts';
 import type { ClientKind } from './client/index.ts';
@@ -27,14 +16,12 @@ import { type Progress, progressAt } from './collect.ts';
 import { finalAudit } from './final-audit.ts';
 import { generatorsFor } from './generator-count.ts';
 import { connectOptionsOf, Generators, type Placement, type Reports, START_AFTER_MS } from './generators.ts';
-import { measuredPace } from './measured-pace.ts';
 import { type Sampler, startSampler } from './metrics/sampler.ts';
 import { keysOfOtherRuns } from './other-runs.ts';
 import { RunSeries } from './run-series.ts';
 import { ClusterMonitor, assertSafe, cleanUp, prefixOfRun } from './safety.ts';
 import { INTERRUPTED, type RunParts, summarize, type Measured } from './summarize.ts';
 import type { SecondRecord } from './worker/recorder.ts';
-import { definedOf } from '../../common/base/defined.ts';
 
 const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
 /** Operations in flight at the end of the profile, such as the life of a pod, get this long to finish. Source: assumed. */
@@ -68,47 +55,6 @@ export interface RunProfileOptions extends Placement {
   readonly leaveKeys?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: Progress) => void) | undefined;
-}
-
-/** What a Run document holds beside the measurement. */
-export interface MeasureRunOptions extends RunProfileOptions {
-  /** The command line, without passwords. */
-  readonly command: string;
-  readonly environment: Run['environment'];
-  readonly facts: Facts;
-  readonly disk?: Probe | undefined;
-  readonly knee?: Knee | undefined;
-  /** Gets the Run so far, every minute. */
-  readonly onPartial?: ((run: Run) => Promise<void>) | undefined;
-}
-
-/** Runs a profile and returns the whole Run document, with verdict and advice. */
-export async function measureRun(options: MeasureRunOptions): Promise<Run> {
-  const { clock, onPartial } = options;
-  const startedAt = new Date(clock.wallMs()).toISOString();
-  const whole = (parts: RunParts): Run => runOf(parts, startedAt, options);
-  return whole(await runProfile(options, onPartial && ((parts) => onPartial(whole(parts)))));
-}
-
-function runOf(parts: RunParts, startedAt: string, options: MeasureRunOptions): Run {
-  const { command, environment, facts, disk, knee, profile, seed, target } = options;
-  const hasFailed = parts.total.errors > 0 || target.failure() !== undefined;
-  const full = hasFailed ? fullVolume(target) : undefined;
-  const judged = runResult({
-    schemaVersion: RUN_SCHEMA_VERSION,
-    kind: 'run',
-    id: `${startedAt.slice(0, 19).replaceAll(':', '-')}Z-${profile.name}-${seed}`,
-    startedAt,
-    command,
-    environment,
-    ...parts,
-    ...measuredPace(fitProfile(profile, options), parts, facts),
-    ...(full === undefined ? {} : { warnings: [{ code: VOLUME_FULL, text: full.message }, ...parts.warnings] }),
-    ...definedOf({ disk, knee }),
-    ...(Object.keys(facts).length === 0 ? {} : { facts }),
-  });
-  const fault = faultOf(judged);
-  return fault === undefined ? judged : { ...judged, warnings: [...(judged.warnings ?? []), fault] };
 }
 
 type OnPartial = (parts: RunParts) => Promise<void>;

@@ -118,11 +118,9 @@ export class ClusterMonitor {
           hasLeader: Number(leader !== 0n),
           leaderChanges: Number(leader !== this.firstLeader),
         }),
+        dbSizeQuota > 0 ? undefined : 'the default quota, and its own is unknown',
       );
-      if (reason !== undefined)
-        this.onStopReason(
-          dbSizeQuota > 0 ? reason : reason.replace('its quota', 'the default quota, and its own is unknown'),
-        );
+      if (reason !== undefined) this.onStopReason(reason);
     } catch {
       // Silence stops the run when it lasts.
     } finally {
@@ -132,11 +130,15 @@ export class ClusterMonitor {
 }
 
 /** Why the run must stop; undefined if it may continue. */
-export function stopReason(first: readonly Reading[], latest: readonly Reading[]): string | undefined {
+export function stopReason(
+  first: readonly Reading[],
+  latest: readonly Reading[],
+  quota = 'its quota',
+): string | undefined {
   for (const { member, values } of latest) {
     const { dbSizeBytes = 0, quotaBytes = 0, hasLeader, leaderChanges } = values;
     if (isNearQuota(dbSizeBytes, quotaBytes, DEFAULT_THRESHOLDS)) {
-      return `${member}: the database uses ${Math.round((100 * dbSizeBytes) / quotaBytes)}% of its quota`;
+      return `${member}: the database uses ${Math.round((100 * dbSizeBytes) / quotaBytes)}% of ${quota}`;
     }
     if (hasLeader === 0) return `${member}: no leader`;
     const before = first.find((reading) => reading.member === member)?.values.leaderChanges;

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { definedOf } from '../../common/base/defined.ts';
 import { membersWithMetrics, type Target } from '../cluster/index.ts';
 import { saturation } from '../judge/index.ts';
-import { saturationEvidence } from '../report/wording/load.ts';
+import type { Saturation } from '../judge/saturation.ts';
 import { combineLatencies } from '../results/histogram.ts';
 import {
   type Audit,
@@ -29,7 +29,12 @@ import type { RunSeries } from './run-series.ts';
 import type { LoadReport, RemoteGenerators, WatchReport } from './worker/generator.ts';
 
 /** The measured part of a Run document, without verdict and advice. */
-export type RunParts = Omit<MeasuredRun, 'schemaVersion' | 'kind' | 'id' | 'startedAt' | 'command' | 'environment'> & {
+export type RunParts = Omit<
+  MeasuredRun,
+  'schemaVersion' | 'kind' | 'id' | 'startedAt' | 'command' | 'environment' | 'generator'
+> & {
+  readonly generator: GeneratorStats & { readonly saturation: readonly Saturation[] };
+} & {
   [Part in 'phases' | 'events' | 'samples' | 'warnings' | 'steadyState']: NonNullable<Run[Part]>;
 };
 
@@ -141,12 +146,12 @@ function overtakenWatches(watches: WatchReport['watches']): RunParts['warnings']
   return overtaken === 0 ? [] : [{ code: 'watch-overtaken', text }];
 }
 
-function generatorStats(measured: Measured, elapsedS: number, total: Run['total']): GeneratorStats {
+function generatorStats(measured: Measured, elapsedS: number, total: Run['total']): RunParts['generator'] {
   const { loads, profile } = measured;
   const lag = latencyOfCounts(loads.flatMap((load) => load.scheduleLag.slice(profile.warmup > 0 ? 1 : 0)));
   const loopDelay = latencyOfCounts(loads.map((load) => load.loopDelay));
   const cpuShare = shareOfTime(Math.max(...loads.map((load) => load.cpuUs)) / 1e6, elapsedS);
-  const because = saturation(lag, loopDelay, cpuShare, total.responseMs).map(saturationEvidence);
+  const because = saturation(lag, loopDelay, cpuShare, total.responseMs);
   const requests = sum(loads, (load) => load.requests);
   const cpuUs = sum(loads, (load) => load.cpuUs);
   return {
@@ -154,7 +159,7 @@ function generatorStats(measured: Measured, elapsedS: number, total: Run['total'
     cpuUsPerOp: requests === 0 ? null : cpuUs / requests,
     eventLoopDelayP99Ms: loopDelay.p99,
     saturated: because.length > 0,
-    ...(because.length > 0 ? { because } : {}),
+    saturation: because,
     workers: loads.length,
     connections: CONNECT_DEFAULTS.connections * loads.length,
     scheduleLagMs: lag,

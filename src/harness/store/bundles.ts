@@ -1,7 +1,7 @@
 /** Results that hold several runs or probes. */
 import { UsageError } from '../../common/base/errors.ts';
-import { worstProbe } from '../report/wording/probe.ts';
-import { assessmentDecision } from '../report/wording/run/result.ts';
+import { worstProbe } from '../assemble/probe.ts';
+import { assessmentDecision } from '../assemble/run.ts';
 import type { Result, ResultOf } from '../report/index.ts';
 import { worstVerdict, type Probe, type Run, type Verdict } from '../results/run/index.ts';
 

@@ -1,7 +1,7 @@
 /** The JSON Schema of each kind of result, made from the declaration that also checks it and gives its type. */
 import { z } from 'zod';
-import { PlanWithoutOrderSchema } from '../capacity/document.ts';
-import { RESULT_SCHEMAS } from '../report/result.ts';
+import { PlanWithoutOrderSchema } from '../results/plan.ts';
+import { RESULT_SCHEMAS } from '../results/result.ts';
 
 export type SchemaKind = keyof typeof RESULT_SCHEMAS;
 export const SCHEMA_KINDS = Object.keys(RESULT_SCHEMAS) as SchemaKind[];

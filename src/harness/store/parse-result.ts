@@ -1,9 +1,9 @@
 /** Tells the kinds of results apart, and checks the fields that their reports need. Other fields are kept as they are. */
 import type { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
-import { PlanWithoutOrderSchema } from '../capacity/document.ts';
+import { PlanWithoutOrderSchema } from '../results/plan.ts';
 import type { Result } from '../report/index.ts';
-import { RESULT_SCHEMAS } from '../report/result.ts';
+import { RESULT_SCHEMAS } from '../results/result.ts';
 import { parseProbe, parseRun, type Probe } from '../results/run/index.ts';
 import { parseDocument } from '../results/run/parse.ts';
 import { object, text } from '../results/run/fields.ts';

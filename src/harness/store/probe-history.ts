@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../common/base/errors.ts';
-import { historyKey } from '../probe/index.ts';
+import { historyKey } from '../report/probe-history.ts';
 import { parseProbe, serializeProbe, type Probe } from '../results/run/index.ts';
 import { writeNewFile } from './new-file.ts';
 import { parseStoredProbe } from './parse-result.ts';

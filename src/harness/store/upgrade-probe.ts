@@ -3,7 +3,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { CHECKS, judgeDisk, thresholdsFor } from '../judge/disk/checks.ts';
 import type { CheckId } from '../judge/disk/shapes.ts';
 import { DEFAULT_THRESHOLDS, isStall, judgedRung, WINDOW_S } from '../judge/index.ts';
-import { doubtText, NO_RESERVE, remedyText, wordedCheck } from '../report/wording/disk-checks.ts';
+import { doubtText, NO_RESERVE, remedyText, wordedCheck } from '../wording/disk-checks.ts';
 import { type Check, isMeasured, type Probe } from '../results/run/index.ts';
 
 export function upgradedProbe(probe: Probe): Probe {

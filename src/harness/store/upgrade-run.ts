@@ -1,8 +1,8 @@
 /** Gives a run of an earlier release the reasons, the cause and the advice of today. Its verdict stays. */
 import { definedOf } from '../../common/base/defined.ts';
 import { judgeRun } from '../judge/run/reasons.ts';
-import { wordedReason } from '../report/wording/run/reasons.ts';
-import { advised } from '../report/wording/run/result.ts';
+import { wordedReason } from '../wording/run/reasons.ts';
+import { advised } from '../assemble/run.ts';
 import type { Reason, Run } from '../results/run/index.ts';
 
 /** Its probe has been upgraded before. */

@@ -2,8 +2,8 @@
  * Results of earlier releases get today's shape when they are read, so that rules know no other. An upgrade only adds fields
  * and appends to lists, because `report --json` must give back every stored value. It leaves a result of today as it is.
  */
-import type { MeasuredHost } from '../fleet/document.ts';
 import type { Result } from '../report/index.ts';
+import type { MeasuredHost } from '../results/fleet.ts';
 import type { Probe, Run } from '../results/run/index.ts';
 import { upgradedProbe } from './upgrade-probe.ts';
 import { upgradedRun, withHeadroom } from './upgrade-run.ts';

@@ -10,7 +10,7 @@ import { lastSeconds, watchCluster } from '../diagnose/watch.ts';
 import { environmentOf } from '../host/environment.ts';
 import type { Cause, Diagnosis } from '../results/diagnosis/schema.ts';
 import { verdictOf } from '../judge/diagnosis/cause.ts';
-import { diagnose, findCause } from '../report/wording/diagnosis/document.ts';
+import { diagnose, findCause } from '../assemble/diagnosis.ts';
 import type { ClusterFacts } from '../results/diagnosis/facts.ts';
 import type { Timeline } from '../results/diagnosis/timeline.ts';
 import { progressByShare, type Step } from '../results/progress.ts';

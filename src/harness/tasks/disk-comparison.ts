@@ -1,21 +1,23 @@
 /** Runs one profile on the bundled cluster with several disk models. */
 import { UsageError } from '../../common/base/errors.ts';
-import { makePlan, USUAL_HORIZON, type Plan } from '../capacity/index.ts';
+import { USUAL_HORIZON } from '../capacity/index.ts';
 import type { ResultOf } from '../report/index.ts';
 import type { DiskResult } from '../results/documents.ts';
+import type { Plan } from '../results/plan.ts';
 import { type Run, worstVerdict } from '../results/run/index.ts';
 import { type TaskContext, unlessInterrupted } from './context.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
 import { forTarget, measureCeiling, measureLoad } from './load-options.ts';
 import { CALIBRATION, inOrder, loadSteps } from './load-steps.ts';
+import { makePlan } from './make-plan.ts';
 import { describedRun } from './plan-cluster.ts';
 import { candidateOf } from './plan.ts';
 import { loadOf, type RunArguments } from './run.ts';
 import { withSnapshot } from './started-members.ts';
 import { peerFacts, targetSpec } from './target-options.ts';
 import { judgeRunOnModel } from '../judge/index.ts';
-import { slowerDiskText } from '../report/wording/disk-models.ts';
+import { slowerDiskText } from '../wording/disk-models.ts';
 
 export async function compareDisks(
   models: readonly string[],

@@ -10,6 +10,7 @@ import { parseYaml, readUserText } from '../../common/platform/user-file.ts';
 import { withLines } from '../../common/platform/yaml-lines.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { checkTarget, freeBytesOf, releasedEtcd, RELEASES_URL, type TargetSpec } from '../cluster/index.ts';
+import { SideFailure } from '../gate/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../gate/measure.ts';
 import { acceptRegressions, assertRulesApply, parseRules, type AcceptedRules } from '../gate/rules.ts';
 import { DEFAULT_DATABASE_BYTES, isOfGate, planGate, STAGE, STAGE_MEMBERS, type GatePlan } from '../gate/scenarios.ts';
@@ -25,8 +26,10 @@ import { clusterField, formatBytes } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { assertEndpointsSafe, generatorsFor, preloadedBytes, withRoomFor } from '../runner/index.ts';
 import { storeProfiles } from '../store/profiles.ts';
+import { faultText, wordedDecision } from '../wording/gate.ts';
 import { dryRun, type Profile } from '../workload/index.ts';
 import { asRepetition } from '../results/progress.ts';
+import { CandidateError } from './candidate-error.ts';
 import { commandText, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { LIVE_ETCD_OPTION, protectLiveEtcd } from './live-etcd.ts';
@@ -80,11 +83,8 @@ export const GATE_OPTIONS = {
   liveEtcdAtRisk: LIVE_ETCD_OPTION,
 };
 
-/** Without `output`, no profile is stored. */
+/** Without `output`, the profiles go to a temporary folder. */
 type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & { readonly output: string | undefined };
-
-/** The candidate cannot be started. Unlike other errors, that may be over with the next commit. */
-export class CandidateError extends OperationError {}
 
 export async function gateTask(given: GateArgs, context: TaskContext): Promise<GateDocument> {
   const { baseline, candidate } = given;
@@ -149,7 +149,7 @@ async function gateOf(
     throw error instanceof OperationError ? new CandidateError(error.message, { cause: error.cause }) : error;
   });
   const startedAt = new Date(clock.wallMs()).toISOString();
-  const { versions, snapshots, explained, ...measured } = await measureGate({
+  const { versions, snapshots, explained, decision, coverage, warnings, ...measured } = await measureGate({
     baseline,
     candidate,
     plan,
@@ -162,7 +162,10 @@ async function gateOf(
     random: seededRandom(args.seed),
     signal,
     progress,
+  }).catch((error: unknown) => {
+    throw error instanceof SideFailure ? new OperationError(`the baseline ${faultText(error.fault)}`) : error;
   });
+  const worded = wordedDecision(decision, measured.pairs.length);
   const stored = explained && (await storeProfiles(explained, args.output, startedAt));
   const sideOf = (side: Side): GateDocument[Side] => {
     const spec = parsed[SIDES.indexOf(side)]!;
@@ -173,13 +176,14 @@ async function gateOf(
   return {
     schemaVersion: 1,
     kind: 'gate',
+    ...worded,
     ...measured,
     ...clusterField(statedCluster(args, loads)),
     baseline: sideOf('baseline'),
     candidate: sideOf('candidate'),
     ...definedOf({ changes: changesBetween(args.baseline, args.candidate) }),
     startedAt,
-    notes: [...notes, ...measured.notes, ...(stored?.notes ?? []), ...unusedThresholds(loads)],
+    notes: [...notes, ...coverage, ...worded.notes, ...warnings, ...(stored?.notes ?? []), ...unusedThresholds(loads)],
     ...(stored && { explanation: stored.explanation }),
     command: commandText(context.argv),
     environment: environmentOf(context.version, args.label),

@@ -37,7 +37,7 @@ export async function hostProgram(named: string | undefined, context: TaskContex
 async function build(file: string, { progress, signal }: TaskContext): Promise<Program> {
   progress.update({ phase: 'building the program for the hosts', elapsedS: 0 });
   const options = { reject: false, cleanup: false, cancelSignal: signal };
-  const { failed, stderr } = await execa(process.execPath, [pathOf('../src/executable.mjs'), file], options);
+  const { failed, stderr } = await execa(process.execPath, [pathOf('../deploy/build/executable.mjs'), file], options);
   signal.throwIfAborted();
   if (!failed) return readProgram(file);
   const reason = /^\w*Error: (.*)/m.exec(stderr)?.[1] ?? stderr.trim().split('\n').at(-1);

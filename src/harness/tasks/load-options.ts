@@ -14,7 +14,7 @@ import {
 } from '../cluster/index.ts';
 import { environmentOf } from '../host/environment.ts';
 import { hostTree, volumeFacts } from '../host/index.ts';
-import { advised } from '../report/wording/run/result.ts';
+import { advised } from '../assemble/run.ts';
 import { volumeOf } from '../probe/index.ts';
 import { progressByShare } from '../results/progress.ts';
 import {
@@ -30,7 +30,6 @@ import {
   calibrate,
   fillDatabase,
   generatorsFor,
-  measureRun,
   profileNames,
   preloadedBytes,
   startRestored,
@@ -39,7 +38,6 @@ import {
   warmUp,
   withCompaction,
   withRoomFor,
-  type MeasureRunOptions,
   type RunProfileOptions,
   type Upkeep,
 } from '../runner/index.ts';
@@ -51,6 +49,7 @@ import { LABEL_OPTION } from './label-option.ts';
 import { STRICT_OPTION } from './limit-option.ts';
 import { LIVE_ETCD_OPTION } from './live-etcd.ts';
 import { CALIBRATION, type LoadSteps } from './load-steps.ts';
+import { measureRun, type MeasureRunOptions } from './measure-run.ts';
 import { besideNeighbour, NEIGHBOUR_OPTIONS, neighbourFlags } from './neighbour.ts';
 import {
   oneOf,

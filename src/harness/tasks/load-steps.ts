@@ -2,8 +2,8 @@
 import { backupPassS } from '../backup/pace.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import type { Step } from '../results/progress.ts';
-import { lengthS } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
+import { lengthS } from './knee.ts';
 import type { WithBackup } from './started-members.ts';
 
 export const CALIBRATION: Step = { phase: 'calibrating the load generator', aboutS: 4 };

@@ -3,6 +3,7 @@ import { errorMessage, OperationError, UsageError } from '../../common/base/erro
 import { COUNT, parseQuantity } from '../../common/base/units.ts';
 import type { DiskModel } from '../../common/disk-models/index.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
+import { modelFromProbe } from '../assemble/disk-model.ts';
 import { filePassS } from '../backup/pace.ts';
 import { withUnpacked } from '../backup/unpack.ts';
 import {
@@ -29,7 +30,6 @@ import {
 } from '../capacity/index.ts';
 import { controlOptions, withControl } from '../cluster/control/index.ts';
 import { findProxies, withoutCache } from '../cluster/stand-in.ts';
-import { modelFromProbe } from '../probe/index.ts';
 import type { LoadObjects, Run, StatedCluster } from '../results/run/index.ts';
 import { loadProfile, loadProfiles, profileNames } from '../profiles/load.ts';
 import { loadRun } from '../store/read-result.ts';

@@ -1,9 +1,9 @@
 /** --plan and --require-mount, for every job that accepts a volume. */
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
-import type { Plan } from '../capacity/index.ts';
 import { profileText } from '../profiles/load.ts';
 import type { Result } from '../report/index.ts';
+import type { Plan } from '../results/plan.ts';
 import { parseResult } from '../store/parse-result.ts';
 import type { TaskContext } from './context.ts';
 import { option, text, toggle } from './options.ts';

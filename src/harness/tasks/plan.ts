@@ -5,10 +5,9 @@ import { UsageError } from '../../common/base/errors.ts';
 import { splitList } from '../../common/base/units.ts';
 import { DISK_MODELS, productOf, providerOf, PROVIDERS } from '../../common/disk-models/index.ts';
 import { isModelFile } from '../../common/disk-models/model-file.ts';
+import { modelFromProbe } from '../assemble/disk-model.ts';
 import {
-  chosenIn,
   logEntriesOf,
-  makePlan,
   PODS_PER_NODE,
   USUAL_HORIZON,
   isOnlyLoad,
@@ -17,14 +16,14 @@ import {
   type Cluster,
   type Input,
   type Size,
-  plannedSize,
 } from '../capacity/index.ts';
 import { readModel } from '../cluster/index.ts';
-import { modelFromProbe } from '../probe/index.ts';
+import { chosenIn, plannedSize } from '../judge/plan/chosen.ts';
 import type { ResultOf } from '../report/index.ts';
 import { clusterField, formatBytes, formatSeconds, formatShare, type StatedCluster } from '../results/run/index.ts';
 import { paceOf } from '../workload/index.ts';
 import { commandText, type TaskContext } from './context.ts';
+import { makePlan } from './make-plan.ts';
 import { describedCluster, plannedLoad, withGivenSize, withOneSource } from './plan-cluster.ts';
 import type { PlanArguments } from './plan-options.ts';
 import { readPrices, unusedPrices } from './price-file.ts';

@@ -3,6 +3,8 @@ import { UsageError, type OperationError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
 import { readStandardInput } from '../../common/platform/standard-input.ts';
+import { withPeers } from '../assemble/advice.ts';
+import { fioResults } from '../assemble/fio.ts';
 import { environmentOf } from '../host/environment.ts';
 import {
   compareWithFio,
@@ -15,7 +17,6 @@ import {
   parseFioOutput,
   probePeers,
   RECIPES,
-  runProbes,
   usualProbeS,
   WAL_BUDGETS,
   type ProbeProgress,
@@ -43,10 +44,9 @@ import {
 } from './options.ts';
 import { ACCEPTANCE_OPTIONS } from './plan-file.ts';
 import { describedLoad } from './probed-load.ts';
+import { runProbes } from './run-probe.ts';
 import { PEER_OPTIONS } from './target-options.ts';
 import { OF_LOAD, withDefaults, without } from './your-cluster.ts';
-import { fioResults } from '../report/wording/fio.ts';
-import { withPeers } from '../report/wording/settings.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
 const BUDGET_NAMES = Object.values(WAL_BUDGETS)

@@ -1,9 +1,11 @@
 /** What a probe writes, and which room it asks for. One description of a cluster gives the same test in every command. */
 import { definedOf } from '../../common/base/defined.ts';
-import { type Plan, plannedNeeds, plannedSize, todaysLoad, usualQuotaBytes } from '../capacity/index.ts';
+import { plannedNeeds, todaysLoad, usualQuotaBytes } from '../capacity/index.ts';
 import { quotaFor } from '../judge/index.ts';
+import { plannedSize } from '../judge/plan/chosen.ts';
 import { writesOf } from '../judge/plan/index.ts';
 import type { ProbeOptions } from '../probe/index.ts';
+import type { Plan } from '../results/plan.ts';
 import { type Profile, writeChains } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
 import { clusterOfProfile, clusterOfSize } from './plan-cluster.ts';

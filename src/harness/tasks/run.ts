@@ -5,22 +5,15 @@ import type { TargetSpec } from '../cluster/index.ts';
 import { generatorsOn, startGeneratorPods, type StartedAgents } from '../fleet/index.ts';
 import type { Step } from '../results/progress.ts';
 import type { Facts, Knee, Run } from '../results/run/index.ts';
-import {
-  assertActionsAllowed,
-  lengthS,
-  MOST_TRIALS,
-  objectiveOf,
-  parseSlo,
-  searchKnee,
-  withObjective,
-  type MeasureRunOptions,
-} from '../runner/index.ts';
+import { assertActionsAllowed, objectiveOf, parseSlo, withObjective } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
+import { lengthS, MOST_TRIALS, searchKnee } from './knee.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
 import { forTarget, LOAD_OPTIONS, measureCeiling, measureLoad, type LoadArguments } from './load-options.ts';
 import { AROUND_LOAD_S, CALIBRATION, inOrder, loadSteps } from './load-steps.ts';
+import type { MeasureRunOptions } from './measure-run.ts';
 import { grouped, option, text, toggle, type Kind } from './options.ts';
 import { plannedQuotaBytes } from './probed-load.ts';
 import { assertPlace, EXECUTABLE_OPTION, KUBERNETES_OPTIONS, kubernetesOptions, startOnHosts } from './remote-hosts.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
 import { serializeModel } from '../../common/disk-models/index.ts';
-import { modelFromProbe } from '../probe/index.ts';
+import { modelFromProbe } from '../assemble/disk-model.ts';
 import type { Recommendation, Run } from '../results/run/index.ts';
 import { tryTimeouts } from '../runner/index.ts';
 import { WATCH_S } from '../runner/try-timeouts.ts';

@@ -1,7 +1,8 @@
 /** Growth and rates from the history of an etcd. */
 import { expect, it } from 'vitest';
-import { makePlan, observedCluster, trendOf, withTrend } from '../../../src/harness/capacity/index.ts';
+import { observedCluster, trendOf, withTrend } from '../../../src/harness/capacity/index.ts';
 import type { History } from '../../../src/harness/cluster/metrics/history.ts';
+import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 
 /** 10 % growth a month and 100 writes a second, with a daily rhythm, a restart, and one hour of six times the writes and the size. */
 function historyOf(days: number): History {

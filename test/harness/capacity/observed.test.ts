@@ -4,15 +4,10 @@ import { encodeKeyValue } from '../../../src/common/api/key-value.ts';
 import { encodeRevision, writeRevisionKey } from '../../../src/common/api/revision-key.ts';
 import { writeBolt } from '../../../src/common/bolt/writer.ts';
 import { observedInMetrics } from '../../../src/harness/capacity/apiserver.ts';
-import {
-  makePlan,
-  observeBackup,
-  observeEtcd,
-  observedCluster,
-  observeProfile,
-} from '../../../src/harness/capacity/index.ts';
+import { observeBackup, observeEtcd, observedCluster, observeProfile } from '../../../src/harness/capacity/index.ts';
 import { parseMetrics } from '../../../src/harness/cluster/metrics/text.ts';
 import { loadProfile } from '../../../src/harness/runner/index.ts';
+import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { fakeWatch, type FakeWrites } from './fake-watch.ts';
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { findDiskModel } from '../../../src/common/disk-models/index.ts';
 import { usualCluster, type Cluster, type ObjectKind } from '../../../src/harness/capacity/cluster.ts';
-import { makePlan } from '../../../src/harness/capacity/index.ts';
 import { assumed, estimate, measured } from '../../../src/harness/capacity/estimate.ts';
 import { indexBytes, needsOf } from '../../../src/harness/capacity/needs.ts';
 import { syncsPerS } from '../../../src/harness/judge/disk/writes.ts';
+import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 
 const BARE = { nodes: 1, pods: 1, members: 3, compactEveryS: 300 };
 

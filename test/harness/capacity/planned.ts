@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
-import type { Plan } from '../../../src/harness/capacity/index.ts';
+import type { Plan } from '../../../src/harness/results/plan.ts';
 import { runCli } from '../../support/cli.ts';
 
 export async function planned(...args: string[]): Promise<Plan> {

@@ -1,6 +1,6 @@
 /** The plan against published sizings, to which no constant is fitted, and against itself as the cluster grows. */
 import { expect, it } from 'vitest';
-import type { Plan } from '../../../src/harness/capacity/index.ts';
+import type { Plan } from '../../../src/harness/results/plan.ts';
 import { planned } from './planned.ts';
 
 const today = (...args: string[]): Promise<Plan> => planned(...args, '--months=0');

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { render } from '../../../src/harness/index.ts';
 import { adviseQuota } from '../../../src/harness/judge/quota.ts';
 import { plannedTimeouts } from '../../../src/harness/judge/timeouts.ts';
-import { pasteText } from '../../../src/harness/report/wording/settings-text.ts';
+import { pasteText } from '../../../src/harness/report/settings-text.ts';
 import type { Diagnosis } from '../../../src/harness/results/diagnosis/schema.ts';
 import { runCli } from '../../support/cli.ts';
 import { merged } from '../judge/merged-settings.ts';

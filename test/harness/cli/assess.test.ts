@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { exitCodeOf } from '../../../src/harness/cli/command.ts';
-import { assessmentDecision, runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
 import { roomFor } from '../../../src/harness/judge/disk/volume.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
 import type { Run, Verdict } from '../../../src/harness/results/run/index.ts';

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { COMMANDS } from '../../../src/harness/cli/program.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { serializeProbe, serializeRun } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
+import { COMMANDS } from '../../support/commands.ts';
 import { buildProbe } from '../../support/run-builder.ts';
 import { fileSaver } from '../capacity/planned.ts';
 import { member, RUN } from '../judge/gate/runs.ts';

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { OperationError } from '../../../src/common/base/errors.ts';
 import { plannedNeeds } from '../../../src/harness/capacity/index.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';

@@ -3,10 +3,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { COMMANDS } from '../../../src/harness/cli/program.ts';
 import { composeProfile, dryRun, parseProfile, silentSourcesText } from '../../../src/harness/workload/index.ts';
 import { MODELS } from '../../../src/harness/workload/models.ts';
 import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts';
+import { COMMANDS } from '../../support/commands.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const pagesIn = (folder: string): string[] =>

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { COMMANDS } from '../../../src/harness/cli/program.ts';
 import { runCli } from '../../support/cli.ts';
+import { COMMANDS } from '../../support/commands.ts';
 
 describe('help', () => {
   it('names every command', async () => {

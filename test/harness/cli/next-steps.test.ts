@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
 import { withOptions } from '../../../src/common/base/shell.ts';
-import { COMMANDS } from '../../../src/harness/cli/program.ts';
-import { nextStep, STEPS } from '../../../src/harness/report/wording/run/next-steps.ts';
+import { nextStep, STEPS } from '../../../src/harness/wording/run/next-steps.ts';
 import { renderText } from '../../../src/harness/report/index.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { commandText, type TaskContext } from '../../../src/harness/tasks/context.ts';
 import { loadOf, type RunArguments } from '../../../src/harness/tasks/run.ts';
 import { runCli } from '../../support/cli.ts';
 import { optionsOf, parseOptions, wordsOf } from '../../support/command-lines.ts';
+import { COMMANDS } from '../../support/commands.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 const SOURCE = join(import.meta.dirname, '../../../src');
@@ -146,7 +146,7 @@ it('finds no fault in any sentence of a judge or a report', () => {
       readdirSync(join(SOURCE, folder), { recursive: true }).map((name) => join(folder, String(name))),
     )
     // These name only the flags of other programs.
-    .filter((file) => file.endsWith('.ts') && !/(settings-text|thresholds|fio)\.ts$/.test(file));
+    .filter((file) => file.endsWith('.ts') && !/(probe-recipes|thresholds|fio)\.ts$/.test(file));
   expect(files.length).toBeGreaterThan(80);
   const faults = files.flatMap((file) => {
     const [, ...printers] = PRINTERS.find(([pattern]) => pattern.test(file)) ?? [file, 'run', 'assess'];

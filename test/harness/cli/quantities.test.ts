@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { parseOptions } from '../../support/command-lines.ts';
-import { COMMANDS } from '../../../src/harness/cli/program.ts';
 import { controlOptions, settingsFromEnvironment } from '../../../src/harness/cluster/control/index.ts';
 import { loadProfile, parseSlo } from '../../../src/harness/runner/index.ts';
 import { runCli } from '../../support/cli.ts';
+import { COMMANDS } from '../../support/commands.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'etcdmark-quantities-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
-import { GLOBAL_OPTIONS } from '../../../src/harness/cli/command.ts';
-import { COMMANDS } from '../../../src/harness/cli/program.ts';
+import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
 import { settingsOf, withoutTyped } from '../../../src/harness/cli/settings.ts';
+import { COMMANDS } from '../../support/commands.ts';
 
 function words(
   name: string,

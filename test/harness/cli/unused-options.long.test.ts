@@ -10,13 +10,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { defineCommand, GLOBAL_OPTIONS, type Command } from '../../../src/harness/cli/command.ts';
+import { defineCommand, type Command } from '../../../src/harness/cli/command.ts';
 import { typedTexts } from '../../../src/harness/cli/command-line.ts';
+import { GLOBAL_OPTIONS } from '../../../src/harness/cli/global-options.ts';
 import { meantBy } from '../../../src/harness/cli/group.ts';
-import { COMMANDS, runProgram } from '../../../src/harness/cli/program.ts';
+import { runProgram } from '../../../src/harness/cli/program.ts';
 import { unusedTexts } from '../../../src/harness/cli/unused.ts';
 import { isPositional, toggle, type Option } from '../../../src/harness/tasks/options.ts';
 import { TextStream } from '../../support/cli.ts';
+import { COMMANDS } from '../../support/commands.ts';
 
 const RELEASED = join(import.meta.dirname, '../../golden/released/9c4d3be');
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-options-'));
@@ -165,7 +167,8 @@ async function outcomeOf(argv: readonly string[], call: Call, commands: readonly
   const [stdout, stderr] = [new TextStream(), new TextStream()];
   const signal = call.isInterrupted ? AbortSignal.abort() : new AbortController().signal;
   // Without `argv`, no result repeats the option in its command line.
-  const exitCode = await runProgram(argv, { stdout, stderr, argv: [], version: '0', env: {}, signal }, commands);
+  const loaders = Object.fromEntries(commands.map((one) => [one.name, async () => one]));
+  const exitCode = await runProgram(argv, { stdout, stderr, argv: [], version: '0', env: {}, signal }, loaders);
   const files = readdirSync(out, { recursive: true, encoding: 'utf8' }).filter((name) =>
     statSync(join(out, name)).isFile(),
   );

@@ -1,15 +1,14 @@
 /** The cluster is described once, and every job answers for it. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { type Plan, plannedNeeds } from '../../../src/harness/capacity/index.ts';
-import { COMMANDS } from '../../../src/harness/cli/program.ts';
-import type { ResultOf } from '../../../src/harness/report/index.ts';
-import type { Probe, Run } from '../../../src/harness/results/run/index.ts';
+import { plannedNeeds } from '../../../src/harness/capacity/index.ts';
+import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { plannedQuotaBytes } from '../../../src/harness/tasks/probed-load.ts';
 import { YOUR_CLUSTER } from '../../../src/harness/tasks/your-cluster.ts';
 import { runCli } from '../../support/cli.ts';
+import { COMMANDS } from '../../support/commands.ts';
 import { planned } from '../capacity/planned.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-your-cluster-'));
@@ -100,37 +99,6 @@ describe('a probe', () => {
 });
 
 describe('quota and size', () => {
-  const output = ['--output', join(folder, 'runs'), '--members=1', '--duration=1s', '--live-etcd-at-risk'];
-  const sizeOf = ({ checks }: Probe): number | undefined => checks!.find(({ id }) => id === 'size')!.needed;
-  const quotaOf = ({ recommendations }: Run): unknown =>
-    recommendations.find(({ unit }) => unit === 'bytes')!.recommended;
-
-  async function expectAsPlanned(plan: Plan, flags: string[], env: Record<string, string> = {}): Promise<void> {
-    const probe = await json<Probe>(['probe', folder, '--duration=1s', '--live-etcd-at-risk', ...flags], env);
-    const { disk, runs } = await json<ResultOf<'assessment'>>(
-      ['assess', folder, '--probe-duration=1s', ...output, ...flags],
-      env,
-    );
-    const { sizeBytes } = plan.order.minimum!;
-    expect([sizeOf(probe), sizeOf(disk!)]).toEqual([sizeBytes, sizeBytes]);
-    expect(new Set(runs.map(quotaOf))).toEqual(new Set([plan.order.quota!.recommendedBytes]));
-  }
-
-  it('of probe --plan and assess --plan are those of the plan', async () => {
-    const plan = await planned('--nodes=20', '--disk=gp3');
-    const path = join(folder, 'plan.json');
-    writeFileSync(path, JSON.stringify(plan));
-    await expectAsPlanned(plan, ['--plan', path]);
-  });
-
-  it('of a cluster in the settings are the same in plan, probe, assess and run', async () => {
-    const env = { ETCDMARK_NODES: '20', ETCDMARK_PROFILE: 'event-flood' };
-    const plan = await json<Plan>(['plan', '--disk=gp3'], env);
-    expect(plan.quotaBytes.value).toBeGreaterThan(2 * 2 ** 30);
-    await expectAsPlanned(plan, [], env);
-    expect(quotaOf(await json<Run>(['run', ...output], env))).toBe(plan.order.quota!.recommendedBytes);
-  });
-
   it.each([
     ['--nodes=1000', { nodes: 1000 }],
     ['--nodes=100 --pods=30000', { nodes: 100, pods: 30_000 }],

@@ -4,7 +4,7 @@ import { freePorts } from '../../../src/harness/cluster/ports.ts';
 import { readLogs } from '../../../src/harness/diagnose/log/read-logs.ts';
 import { Tally } from '../../../src/harness/diagnose/log/tally.ts';
 import { environmentOf } from '../../../src/harness/host/environment.ts';
-import { diagnose } from '../../../src/harness/report/wording/diagnosis/document.ts';
+import { diagnose } from '../../../src/harness/assemble/diagnosis.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import { draw } from '../../../src/harness/report/charts/draw.ts';
 import { incidentChart } from '../../../src/harness/report/charts/incident.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { fleetDocument, type FleetMeasurement, type MeasuredHost } from '../../../src/harness/fleet/document.ts';
+import { fleetDocument } from '../../../src/harness/assemble/fleet.ts';
 import { renderText } from '../../../src/harness/report/index.ts';
+import type { FleetMeasurement, MeasuredHost } from '../../../src/harness/results/fleet.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { emptyLatency, type Probe, type Verdict } from '../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../support/run-builder.ts';

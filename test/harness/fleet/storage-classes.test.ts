@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { classesDocument } from '../../../src/harness/assemble/fleet.ts';
 import type { Agent } from '../../../src/harness/fleet/channel.ts';
 import { pendingReason, volumeLeftover, type WaitingPod } from '../../../src/harness/fleet/claims.ts';
 import { classJob, quantityOf } from '../../../src/harness/fleet/class-manifest.ts';
-import { classesDocument, parseNodeSelector, probeClasses } from '../../../src/harness/fleet/index.ts';
+import { parseNodeSelector, probeClasses } from '../../../src/harness/fleet/index.ts';
 import type { Kubectl, KubernetesEvent } from '../../../src/harness/fleet/kubectl.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';

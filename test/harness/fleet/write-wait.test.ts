@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { writeWaits } from '../../../src/harness/fleet/write-wait.ts';
+import { writeWaits } from '../../../src/harness/judge/fleet-write-wait.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 

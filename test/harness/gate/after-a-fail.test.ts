@@ -1,7 +1,7 @@
 /** What a failed gate gives its reader and git. */
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, dirname } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
@@ -12,7 +12,7 @@ import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
 import { limitText } from '../../../src/harness/report/describe/gate.ts';
-import { wordedDecision } from '../../../src/harness/report/wording/gate.ts';
+import { wordedDecision } from '../../../src/harness/wording/gate.ts';
 import { storeProfiles } from '../../../src/harness/store/profiles.ts';
 import { runCli } from '../../support/cli.ts';
 
@@ -90,10 +90,9 @@ it('stores its profiles, and keeps its result if it cannot', async () => {
   const explained = { explanation: { metric: 'writeP50Ms' }, files: { baseline: file, candidate: file } };
   const { explanation } = await storeProfiles(explained, join(folder, 'new'), STARTED_AT);
   expect(Object.values(explanation.files!).map((path) => existsSync(path))).toEqual([true, true]);
-  expect(await storeProfiles(explained, undefined, STARTED_AT)).toEqual({
-    explanation: explained.explanation,
-    notes: [],
-  });
+  const { baseline } = (await storeProfiles(explained, undefined, STARTED_AT)).explanation.files!;
+  onTestFinished(() => rmSync(dirname(baseline), { recursive: true }));
+  expect([existsSync(baseline), dirname(dirname(baseline))]).toEqual([true, tmpdir()]);
   writeFileSync(join(folder, 'file'), '');
   expect(await storeProfiles(explained, join(folder, 'file'), STARTED_AT)).toEqual({
     explanation: explained.explanation,

@@ -33,7 +33,8 @@ async function gate(...args: string[]): Promise<string> {
 beforeEach(async () => {
   cwd = mkdtempSync(join(tmpdir(), 'etcdmark-own-gate-'));
   cpSync(join(import.meta.dirname, '../../../.ci'), join(cwd, '.ci'), { recursive: true });
-  for (const name of ['src/main.ts', 'src/bundle.mjs', 'test/bench/hot-paths.mjs', 'dist/main.js']) save(name, '');
+  for (const name of ['src/main.ts', 'deploy/build/bundle.mjs', 'test/bench/hot-paths.mjs', 'dist/main.js'])
+    save(name, '');
   save('package.json', JSON.stringify({ scripts: { setup: 'echo installed >&2' } }));
   lock({ a: '1.0.0' });
   await execa({ cwd })`git init`;

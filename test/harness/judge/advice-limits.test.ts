@@ -1,6 +1,6 @@
 /** Heartbeat interval and election timeout on both sides of each limit, and what becomes of stored advice. */
 import { describe, expect, it } from 'vitest';
-import { harmlessAdvice, runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { harmlessAdvice, runResult } from '../../../src/harness/assemble/run.ts';
 import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { plannedTimeouts, timeouts, timeoutsForPeers } from '../../../src/harness/judge/timeouts.ts';
 import type { Probe, Recommendation, Settings } from '../../../src/harness/results/run/index.ts';

@@ -1,5 +1,5 @@
 /** Runs to be advised on, and what advice says of them. */
-import { advised, runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { advised, runResult } from '../../../src/harness/assemble/run.ts';
 import type { Facts, Finding, Recommendation, Run } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
 

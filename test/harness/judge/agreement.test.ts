@@ -1,15 +1,15 @@
 /** The same evidence gives the same verdict and the same advice in every command. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { makePlan, observedCluster } from '../../../src/harness/capacity/index.ts';
-import { fleetDocument } from '../../../src/harness/fleet/document.ts';
+import { withPeers } from '../../../src/harness/assemble/advice.ts';
+import { observedCluster } from '../../../src/harness/capacity/index.ts';
+import { fleetDocument } from '../../../src/harness/assemble/fleet.ts';
 import { hostTree } from '../../../src/harness/host/index.ts';
 import { verdictOf } from '../../../src/harness/judge/diagnosis/cause.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
 import { adviceForAll } from '../../../src/harness/judge/index.ts';
-import { advised as readvised, assessmentDecision, runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { advised as readvised, assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
 import { upgraded } from '../../../src/harness/store/upgrade.ts';
-import { withPeers } from '../../../src/harness/report/wording/settings.ts';
 import { readLiveEtcd } from '../../../src/harness/probe/live-etcd.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
@@ -21,6 +21,7 @@ import {
   serializeRun,
   type Verdict,
 } from '../../../src/harness/results/run/index.ts';
+import { makePlan } from '../../../src/harness/tasks/make-plan.ts';
 import { GIB, remote, rtt, slowDisk, withSettings } from './advised.ts';
 import { checksOf, durations, findCause, timeline } from './diagnosis/support.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { loadVerdict } from '../../../src/harness/judge/assessment.ts';
-import { commonFindings } from '../../../src/harness/report/wording/run/findings.ts';
-import { assessmentDecision, runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { commonFindings } from '../../../src/harness/wording/run/findings.ts';
+import { assessmentDecision, runResult } from '../../../src/harness/assemble/run.ts';
 import { latencyOfBuckets } from '../../../src/harness/results/run/buckets.ts';
 import type { Finding, Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { buildProbe, CLEAN_AUDIT } from '../../support/run-builder.ts';

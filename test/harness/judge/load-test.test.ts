@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { plan, render } from '../../../src/harness/index.ts';
 import { needsMoreTime } from '../../../src/harness/judge/assessment.ts';
 import { whyMissed } from '../../../src/harness/judge/trial.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { addBuckets, latencyOfBuckets } from '../../../src/harness/results/run/buckets.ts';
 import { figureAt, serializeRun, type Headroom, type Run } from '../../../src/harness/results/run/index.ts';

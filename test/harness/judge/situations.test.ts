@@ -4,7 +4,7 @@ import { explainMiss } from '../../../src/harness/judge/run/cause.ts';
 import { judgeFindings } from '../../../src/harness/judge/findings.ts';
 import { judgeRun } from '../../../src/harness/judge/run/reasons.ts';
 import { timeouts } from '../../../src/harness/judge/timeouts.ts';
-import { pasteText } from '../../../src/harness/report/wording/settings-text.ts';
+import { pasteText } from '../../../src/harness/report/settings-text.ts';
 import type { RunSample, Run } from '../../../src/harness/results/run/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { buildRun } from '../../support/run-builder.ts';

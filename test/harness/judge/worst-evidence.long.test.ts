@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { hostTree } from '../../../src/harness/host/index.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { RECIPES } from '../../../src/harness/probe/index.ts';
 import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';

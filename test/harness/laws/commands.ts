@@ -1,14 +1,14 @@
 /** Shows one disk to each command, in the form in which that command gets its evidence. */
+import { fioResults } from '../../../src/harness/assemble/fio.ts';
+import { probeResult } from '../../../src/harness/assemble/probe.ts';
 import { parseFioOutput } from '../../../src/harness/probe/fio-output.ts';
 import { type Reading, readingOf } from '../../../src/harness/cluster/metrics/readings.ts';
 import { sampleBetween } from '../../../src/harness/diagnose/changes.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/index.ts';
 import { WAL_BUDGETS } from '../../../src/harness/probe/index.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
-import { diagnose } from '../../../src/harness/report/wording/diagnosis/document.ts';
-import { fioResults } from '../../../src/harness/report/wording/fio.ts';
-import { probeResult } from '../../../src/harness/report/wording/probe.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { diagnose } from '../../../src/harness/assemble/diagnosis.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import type { MemberSample } from '../../../src/harness/results/diagnosis/timeline.ts';
 import type { Probe, Run } from '../../../src/harness/results/run/index.ts';
 import { serverStats } from '../../../src/harness/runner/metrics/changes.ts';

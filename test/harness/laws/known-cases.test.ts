@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { renderText } from '../../../src/harness/report/index.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import type { MeasuredRun } from '../../../src/harness/results/run/index.ts';
 import { runCli } from '../../support/cli.ts';
 import { judged, observed } from '../judge/disk/observations.ts';

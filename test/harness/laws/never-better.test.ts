@@ -14,7 +14,7 @@ it('never improves a verdict when samples become slower', async () => {
     for (const command of commands(before))
       expect(VERDICTS.indexOf(after[command]), command).toBeLessThanOrEqual(VERDICTS.indexOf(before[command]));
   });
-  await fc.assert(property, { ...CASES, numRuns: 48 });
+  await fc.assert(property, CASES);
 });
 
 const share = (mostPercent: number) => fc.integer({ min: 0, max: mostPercent }).map((percent) => percent / 100);

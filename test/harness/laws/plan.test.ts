@@ -1,10 +1,11 @@
 /** What must hold for the plan of every cluster, through the public functions. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { capacityFacts, objectsOf, plannedSize } from '../../../src/harness/capacity/index.ts';
+import { capacityFacts, objectsOf } from '../../../src/harness/capacity/index.ts';
 import { plan, type PlanOptions } from '../../../src/harness/index.ts';
+import { plannedSize } from '../../../src/harness/judge/plan/chosen.ts';
 import { loadProfiles } from '../../../src/harness/profiles/load.ts';
-import { advised } from '../../../src/harness/report/wording/run/result.ts';
+import { advised } from '../../../src/harness/assemble/run.ts';
 import { serializeRun, type Run } from '../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../support/run-builder.ts';
 import { fileSaver } from '../capacity/planned.ts';

@@ -7,12 +7,13 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
-import { type ProbeEnvironment, type ProbeOptions, runProbe } from '../../../src/harness/probe/index.ts';
+import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import { compactionOf } from '../../../src/harness/judge/disk/writes.ts';
 import { slowCount } from '../../../src/harness/judge/index.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { faultOf, type Probe } from '../../../src/harness/results/run/index.ts';
 import { RECIPES } from '../../../src/harness/probe/recipes/index.ts';
+import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { type AgedDisk, agedDisk, committing } from './support/aged-disk.ts';
 
@@ -22,7 +23,7 @@ const QUICK = { iops: 50_000 };
 const about = (seconds: number) => expect.closeTo(seconds, 0) as number;
 const withRoom = (bytes: number) => ({ disk: { ...nodeDisk(), freeBytes: () => bytes } });
 
-function probe(disk: AgedDisk, options: Partial<ProbeOptions> = {}, more: Partial<ProbeEnvironment> = {}) {
+function probe(disk: AgedDisk, options: Partial<ProbeOptions> = {}, more: Partial<JudgedEnvironment> = {}) {
   const tree = recordedTree({ files: {}, links: {} });
   const environment = { clock: realClock(), random: seededRandom(1), tree, watchBeforeMs: 0, ...withRoom(1e11) };
   return runProbe({ path, ...options }, { ...environment, runner: agedDisk(disk), ...more });

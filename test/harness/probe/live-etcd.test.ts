@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { liveEtcdTexts } from '../../../src/harness/probe/live-etcd.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
+import { liveEtcdTexts } from '../../../src/harness/results/run/describe.ts';
 
 describe('the text about a running etcd', () => {
   it.each([

@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
-import { runProbe, type ProbeOptions } from '../../../src/harness/probe/index.ts';
+import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { addToHistory, historyWith, partialProbeWriter } from '../../../src/harness/store/probe-history.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
+import { runProbe } from '../../../src/harness/tasks/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';
 

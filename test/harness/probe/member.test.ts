@@ -5,12 +5,13 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { fsyncHistogram } from '../../../src/harness/fleet/watch-disk.ts';
-import { runProbe, type ProbeEnvironment, type ProbeOptions } from '../../../src/harness/probe/index.ts';
+import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import type { WorkerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { loadProfile } from '../../../src/harness/profiles/load.ts';
 import { probeHeadline, probeVerdictLine } from '../../../src/harness/report/describe/probe-answer.ts';
 import { probeSummary } from '../../../src/harness/report/describe/probe-summary.ts';
 import { faultOf, type Probe } from '../../../src/harness/results/run/index.ts';
+import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/run-probe.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { simulatedRunner } from './support/simulated-runner.ts';
 
@@ -39,7 +40,7 @@ function stalling(stallMs: number, everyS: number): SyncMsAt {
 function probe(
   runner: WorkerRunner,
   options: Partial<ProbeOptions> = {},
-  more: Partial<ProbeEnvironment> = {},
+  more: Partial<JudgedEnvironment> = {},
 ): Promise<Probe> {
   const tree = recordedTree({ files: {}, links: {} });
   return runProbe(

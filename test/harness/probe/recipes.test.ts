@@ -3,12 +3,13 @@ import { UsageError } from '../../../src/common/base/errors.ts';
 import { seededRandom } from '../../../src/common/base/random.ts';
 import { parseBudget, parseRecordSizes, RECIPES } from '../../../src/harness/probe/index.ts';
 import { KUBERNETES_RECORD_SIZES, meanBytes, sizeSampler } from '../../../src/harness/probe/load/record-sizes.ts';
+import { recipeText } from '../../../src/harness/report/describe/probe-recipes.ts';
 
 describe('recipes', () => {
   it('have different names, a description, and need free space', () => {
     expect(new Set(RECIPES.map(({ name }) => name)).size).toBe(RECIPES.length);
-    for (const { name, description, neededBytes, durationS } of RECIPES) {
-      expect(description.length, name).toBeGreaterThan(20);
+    for (const { name, neededBytes, durationS } of RECIPES) {
+      expect(recipeText({ recipe: name }), name).toContain(`Recipe ${name}: `);
       expect(neededBytes, name).toBeGreaterThan(0);
       expect(durationS, name).toBeGreaterThan(0);
     }

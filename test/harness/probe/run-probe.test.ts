@@ -7,9 +7,10 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { faultOf } from '../../../src/harness/results/run/index.ts';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../src/common/platform/node-disk.ts';
-import { runProbe, type ProbeEnvironment, type ProbeOptions } from '../../../src/harness/probe/index.ts';
+import type { ProbeOptions } from '../../../src/harness/probe/index.ts';
 import { probeHeadline, probeVerdictLine } from '../../../src/harness/report/describe/probe-answer.ts';
 import { findDiskModel, type DiskModel } from '../../../src/common/disk-models/index.ts';
+import { runProbe, type JudgedEnvironment } from '../../../src/harness/tasks/run-probe.ts';
 import { UNREADABLE_ETCD } from '../../support/recorded-etcd.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { modelRunner, simulatedRunner } from './support/simulated-runner.ts';
@@ -23,7 +24,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const NOTHING = recordedTree({ files: {}, links: {} });
 
-function environment(changes: Partial<ProbeEnvironment> = {}): ProbeEnvironment {
+function environment(changes: Partial<JudgedEnvironment> = {}): JudgedEnvironment {
   const runner = simulatedRunner(() => 1);
   const readMetrics = () => Promise.reject(new Error('no metrics'));
   return {
@@ -37,7 +38,7 @@ function environment(changes: Partial<ProbeEnvironment> = {}): ProbeEnvironment 
   };
 }
 
-const probe = (options: Partial<ProbeOptions> = {}, changes: Partial<ProbeEnvironment> = {}) =>
+const probe = (options: Partial<ProbeOptions> = {}, changes: Partial<JudgedEnvironment> = {}) =>
   runProbe({ path: directory, recipe: 'wal', ...options }, environment(changes));
 
 const disk = (changes: Partial<Disk>): Disk => ({ ...nodeDisk(), ...changes });
@@ -219,7 +220,7 @@ describe('the time of a probe', () => {
   it.each(['wal', 'together', 'ladder', 'sustained'])('is at most --duration for all steps of %s', async (recipe) => {
     const steps: { phase: string; leftS: number }[] = [];
     const elapsed = new Map<string, number>();
-    const onProgress: ProbeEnvironment['onProgress'] = ({ phase, leftS, elapsedS }) => {
+    const onProgress: JudgedEnvironment['onProgress'] = ({ phase, leftS, elapsedS }) => {
       steps.push({ phase, leftS });
       elapsed.set(phase, elapsedS);
     };

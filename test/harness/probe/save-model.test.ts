@@ -3,12 +3,12 @@ import { seededRandom } from '../../../src/common/base/random.ts';
 import { emptyLatency, type Probe } from '../../../src/harness/results/run/index.ts';
 import { nearestRank } from '../../../src/harness/results/stats/index.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
-import { modelFromProbe } from '../../../src/harness/probe/save-model.ts';
+import { modelFromProbe } from '../../../src/harness/assemble/disk-model.ts';
 import { modelledVolume, modelQuantileMs } from '../../../src/common/disk-models/index.ts';
 import { parseModel, serializeModel } from '../../../src/common/disk-models/model-file.ts';
 import { judgeModel } from '../../../src/harness/judge/disk-models.ts';
-import { fitText } from '../../../src/harness/report/wording/disk-models.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { fitText } from '../../../src/harness/wording/disk-models.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { buildRun } from '../../support/run-builder.ts';
 

@@ -3,7 +3,7 @@ import { renderJUnit } from '../../../src/harness/report/junit.ts';
 import { renderPrometheusText } from '../../../src/harness/report/prometheus-text.ts';
 import type { Run } from '../../../src/harness/results/run/index.ts';
 import { render } from '../../../src/harness/report/index.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { markdownOf, pageOf, runsOf } from '../../support/reports.ts';
 import { buildProbe, buildRun, CLEAN_AUDIT } from '../../support/run-builder.ts';

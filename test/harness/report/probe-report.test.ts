@@ -1,16 +1,15 @@
 import { describe, expect, it } from 'vitest';
+import { recipeView } from '../../../src/harness/report/describe/probe-recipes.ts';
 import { latencyOf } from '../../../src/harness/results/histogram.ts';
 import { emptyLatency, type Probe } from '../../../src/harness/results/run/index.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { pageOf, probesOf } from '../../support/reports.ts';
-import { recipeView } from '../../../src/harness/probe/index.ts';
-import { stretchesOf } from '../../../src/harness/report/charts/probe-over-time.ts';
+import { stretchesOf, probeLatencyChart } from '../../../src/harness/report/charts/probe-over-time.ts';
 import { ranked } from '../../../src/harness/report/describe/probes.ts';
 import { probeReasons, probeVerdictLine } from '../../../src/harness/report/describe/probe-answer.ts';
 import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { ladder, second, sustained, together, wal } from '../../support/probes.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
-import { probeLatencyChart } from '../../../src/harness/report/charts/probe-over-time.ts';
 import { judged } from '../judge/disk/observations.ts';
 import { timed } from '../judge/loaded.ts';
 

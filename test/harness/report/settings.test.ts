@@ -1,6 +1,6 @@
 /** Heartbeat, election timeout and quota on the first screen. */
 import { expect, it } from 'vitest';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { flat } from '../../../src/harness/report/blocks.ts';
 import { settingsInShort } from '../../../src/harness/report/describe/settings.ts';
 import { toText } from '../../../src/harness/report/formats/text.ts';

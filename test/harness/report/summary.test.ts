@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { GateDocument } from '../../../src/harness/results/gate.ts';
 import type { Run, Threshold } from '../../../src/harness/results/run/index.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { render, type Result } from '../../../src/harness/report/index.ts';
 import { assessmentOf, probesOf } from '../../../src/harness/store/bundles.ts';
 import { upgraded } from '../../../src/harness/store/upgrade.ts';

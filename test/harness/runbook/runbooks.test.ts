@@ -4,14 +4,9 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { DISTRIBUTION_IDS } from '../../../src/harness/host/distributions.ts';
+import { runbookText } from '../../../src/harness/results/runbook.ts';
 import type { ClusterMember, ClusterState } from '../../../src/harness/runbook/cluster-state.ts';
-import {
-  RUNBOOKS,
-  runbookText,
-  runbookToRun,
-  writeRunbook,
-  type Details,
-} from '../../../src/harness/runbook/runbooks.ts';
+import { RUNBOOKS, runbookToRun, writeRunbook, type Details } from '../../../src/harness/runbook/runbooks.ts';
 import { runCli } from '../../support/cli.ts';
 import { freePort } from '../../support/real-etcd.ts';
 

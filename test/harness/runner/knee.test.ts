@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../src/common/base/errors.ts';
-import { findKnee, type Trial, trialText } from '../../../src/harness/runner/knee.ts';
+import { findKnee, type Trial, trialText } from '../../../src/harness/tasks/knee.ts';
 import { parseSlo } from '../../../src/harness/runner/objective.ts';
 import { KneeSchema } from '../../../src/harness/results/run/run.ts';
 import { emptyOperationStats } from '../../support/run-builder.ts';

@@ -22,7 +22,7 @@ describe('saturation', () => {
 
   it('names no more than a whole CPU, although the threads of the process add up', () => {
     const { generator } = simulatedRun({ durationS: 2, requestsPerS: 5, troubleAtS: 9, generatorCpuUs: 2_800_000 });
-    expect(JSON.stringify(generator)).toContain('a generator process used 100% of a CPU');
+    expect(generator).toMatchObject({ saturation: [{ id: 'cpu', measured: 100 }] });
   });
 });
 

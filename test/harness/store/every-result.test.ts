@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { COMMANDS } from '../../../src/harness/cli/program.ts';
 import { readResult, render, startCluster, type LocalCluster } from '../../../src/harness/index.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { assessmentOf } from '../../../src/harness/store/bundles.ts';
 import { parseResult } from '../../../src/harness/store/parse-result.ts';
 import { writeAssessmentDirectory } from '../../../src/harness/store/run-directory.ts';
 import { runCli } from '../../support/cli.ts';
+import { COMMANDS } from '../../support/commands.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-results-'));

@@ -8,7 +8,7 @@ import { answered } from '../../../src/harness/report/answer.ts';
 import { render } from '../../../src/harness/report/index.ts';
 import { loadRun } from '../../../src/harness/store/read-result.ts';
 import { writeRunDirectory } from '../../../src/harness/store/run-directory.ts';
-import { runResult } from '../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
 import { buildRun } from '../../support/run-builder.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'etcdmark-runs-'));

@@ -2,7 +2,7 @@
 import type { KeyValue } from '../../../common/api/index.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import type { Contents } from '../document.ts';
+import type { Contents } from '../../results/plan.ts';
 import { resourceOfPath } from '../../cluster/resources.ts';
 import { placeOfKey, type Store } from '../store.ts';
 import { countIn, fullestNamespaces, namespacesIn } from './namespaces.ts';

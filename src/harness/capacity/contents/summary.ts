@@ -1,7 +1,7 @@
 /** What a plan stores about the contents of a file: the totals, the largest kinds and namespaces, and the remedies. */
 import { remediesForFile } from '../../judge/plan/index.ts';
 import { sum } from '../../results/stats/index.ts';
-import type { Contents } from '../document.ts';
+import type { Contents } from '../../results/plan.ts';
 import { type KindTally, type Use, useIn } from './tally.ts';
 
 /** No more can have a twentieth of the file each. */

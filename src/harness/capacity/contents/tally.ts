@@ -1,7 +1,7 @@
 /** Adds up writes in their order, by kind and by namespace: what is still live, what became history, and which objects were rewritten most. */
 import type { ByteString } from '../../../common/base/bytes.ts';
 import { hasHarmlessNames } from '../../cluster/resources.ts';
-import type { Contents } from '../document.ts';
+import type { Contents } from '../../results/plan.ts';
 import { placeOfKey, type Place, type Store } from '../store.ts';
 import { KeyTable } from './key-table.ts';
 import { isEncrypted, isObject, Writers } from './writer.ts';

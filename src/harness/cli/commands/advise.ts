@@ -3,9 +3,9 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { adviceForAll } from '../../judge/index.ts';
 import { RAISED_ONLY } from '../../judge/settings.ts';
-import { commonFindings } from '../../report/wording/run/findings.ts';
-import { advised } from '../../report/wording/run/result.ts';
-import { aboveDefaults, type Advised, pasteText, SETTING_FORMATS } from '../../report/wording/settings-text.ts';
+import { commonFindings } from '../../wording/run/findings.ts';
+import { advised } from '../../assemble/run.ts';
+import { aboveDefaults, type Advised, pasteText, SETTING_FORMATS } from '../../report/settings-text.ts';
 import { WATCH_S } from '../../runner/try-timeouts.ts';
 import { assessmentOf, runsIn } from '../../store/bundles.ts';
 import { readResult } from '../../store/read-result.ts';
@@ -15,10 +15,11 @@ import { PEER_OPTIONS, peerFacts } from '../../tasks/target-options.ts';
 import { verifyTimeouts } from '../../tasks/verify-timeouts.ts';
 import { defineCommand } from '../command.ts';
 import { OWN_REPORT_OPTION, print, saveReports } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const adviseCommand = defineCommand({
   name: 'advise',
-  summary: 'Give advice on a stored run again, with the round trip between members',
+  summary: SUMMARIES.advise,
   examples: [
     ['advise reports/runs/... --peer-rtt-ms 0.8', 'Timeouts for a known round trip'],
     ['advise reports/runs/... --format kubeadm-v1beta4', 'The settings to change as a ClusterConfiguration of kubeadm'],

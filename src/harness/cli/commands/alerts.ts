@@ -1,12 +1,14 @@
 /** `etcdmark alerts`: Prometheus rules and a Grafana dashboard with the limits that etcdmark uses. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { alerts, dashboard, prometheusRuleText, rulesText } from '../../diagnose/alerts.ts';
+import { alerts, dashboard } from '../../diagnose/alerts.ts';
+import { prometheusRuleText, rulesText } from '../../report/formats/prometheus-rules.ts';
 import { answered } from '../../report/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { label } from '../../tasks/label-option.ts';
 import { limitOption } from '../../tasks/limit-option.ts';
 import { listOption, oneOf, option, type Kind } from '../../tasks/options.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 /** Prometheus refuses a whole rule file for one wrong expression. */
 const pattern: Kind<string> = {
@@ -23,7 +25,7 @@ const pattern: Kind<string> = {
 
 export const alertsCommand = defineCommand({
   name: 'alerts',
-  summary: 'Print alerts for Prometheus or a dashboard for Grafana, with the limits that etcdmark uses',
+  summary: SUMMARIES.alerts,
   examples: [
     ['alerts > etcd-rules.yaml', 'A rule file of Prometheus'],
     [

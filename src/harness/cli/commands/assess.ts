@@ -9,10 +9,11 @@ import { assertSpaceLasted } from '../../tasks/load-options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const assessCommand = defineCommand({
   name: 'assess',
-  summary: 'Probe a disk, drive Kubernetes load against an etcd on it, and write a report with advice',
+  summary: SUMMARIES.assess,
   examples: [
     ['assess', 'This disk, and the bundled cluster on it'],
     ['assess /var/lib --etcd etcd --members 1', 'The disk under /var/lib, and a real etcd on it'],

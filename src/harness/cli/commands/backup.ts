@@ -2,7 +2,8 @@
 import { isSea } from 'node:sea';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
-import { checkBackups } from '../../backup/index.ts';
+import { backupResult } from '../../assemble/backup.ts';
+import { tryBackups } from '../../backup/index.ts';
 import { controlOptions } from '../../cluster/control/index.ts';
 import { endangeredEtcds } from '../../tasks/live-etcd.ts';
 import {
@@ -18,10 +19,11 @@ import {
 } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { DETAILS_OPTION, OWN_REPORT_OPTION, print, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const backupCommand = defineCommand({
   name: 'backup',
-  summary: 'Restore a backup of etcd, to see whether it works and how long it takes',
+  summary: SUMMARIES.backup,
   examples: [
     ['backup check etcd.db', 'Restore it into a temporary member of the bundled server and compare every key'],
     ['backup check etcd.db --etcd /usr/local/bin/etcd', 'The same with a real etcd, which needs etcdutl beside it'],
@@ -59,9 +61,8 @@ export const backupCommand = defineCommand({
     if (live)
       progress.note(`${live.directory}: ${live.evidence}. To spare it the restore, use --data-root on another disk.`);
     const user = args.user ?? env['ETCDCTL_USER'];
-    const document = await checkBackups(args.snapshots, {
+    const found = await tryBackups(args.snapshots, {
       previous: args.previous,
-      minShare: args.minShare,
       skipHashCheck: args.skipHashCheck,
       etcd: args.etcd,
       dataRoot: args.dataRoot,
@@ -70,6 +71,7 @@ export const backupCommand = defineCommand({
       signal,
       progress,
     });
+    const document = backupResult(found, args.minShare);
     await print(document, args, context, { details: args.details });
     await saveReports(document, args, context);
     return exitCodeOf(document.verdict, signal.aborted);

@@ -5,10 +5,11 @@ import { clusterTask, LOCAL_CLUSTER_OPTIONS } from '../../tasks/cluster.ts';
 import { answered } from '../../report/index.ts';
 import { defineCommand } from '../command.ts';
 import { print } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const clusterCommand = defineCommand({
   name: 'cluster',
-  summary: 'Start a local cluster of bundled members; Ctrl-C stops it',
+  summary: SUMMARIES.cluster,
   examples: [
     ['cluster --members 3', 'Three members on free ports, with their data in a temporary directory'],
     ['cluster --members 1 --port 2379', 'One member on the usual ports of etcd, 2379 and 2380'],

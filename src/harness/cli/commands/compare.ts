@@ -1,9 +1,9 @@
 /** `etcdmark compare`: shows stored runs side by side. */
 import { UsageError } from '../../../common/base/errors.ts';
+import { historyComparison, pairComparison } from '../../assemble/comparison.ts';
 import { compareStored } from '../../judge/gate/compare.ts';
 import type { Comparison } from '../../results/gate.ts';
 import { compareWithHistory } from '../../judge/gate/newest.ts';
-import { historyComparison, pairComparison } from '../../report/wording/comparison.ts';
 import type { Run } from '../../results/run/index.ts';
 import { readHistory } from '../../store/history.ts';
 import { readResult } from '../../store/read-result.ts';
@@ -11,10 +11,11 @@ import { listOption, oneOf, option, required, text, toggle } from '../../tasks/o
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { outputFile } from '../outputs.ts';
 import { OWN_REPORT_OPTION, printOrSave, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const compareCommand = defineCommand({
   name: 'compare',
-  summary: 'Show stored runs side by side, and whether the second is worse',
+  summary: SUMMARIES.compare,
   examples: [
     ['compare BASELINE CANDIDATE', 'Two stored runs'],
     ['compare B1 C1 B2 C2 B3 C3 B4 C4 B5 C5', 'Five pairs, measured alternately: enough for a verdict'],

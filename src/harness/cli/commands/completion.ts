@@ -2,15 +2,17 @@
 import { DISK_MODELS } from '../../../common/disk-models/index.ts';
 import { EXIT, type CliContext } from '../../../common/platform/process.ts';
 import { profileNames } from '../../runner/index.ts';
-import { defineCommand, GLOBAL_OPTIONS, type Command } from '../command.ts';
+import { defineCommand, type Command } from '../command.ts';
 import { isPositional, oneOf, option, required, type Option } from '../../tasks/options.ts';
 import { newYargs } from '../command-line.ts';
+import { GLOBAL_OPTIONS } from '../global-options.ts';
 import { meantBy, wordOf } from '../group.ts';
 import { offeredIn, shownFlag } from '../help.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const completionCommand = defineCommand({
   name: 'completion',
-  summary: 'Print the completion script for a shell',
+  summary: SUMMARIES.completion,
   examples: [
     ['completion bash >> ~/.bash_completion', 'For bash'],
     ['completion zsh > ~/.zfunc/_etcdmark', 'For zsh, if ~/.zfunc is in $fpath'],

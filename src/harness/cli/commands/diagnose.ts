@@ -6,10 +6,11 @@ import { DIAGNOSE_OPTIONS, diagnoseTask, watchCauses } from '../../tasks/diagnos
 import { givenFlags, toggle } from '../../tasks/options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const diagnoseCommand = defineCommand({
   name: 'diagnose',
-  summary: 'Find out why etcd is or was slow, or changes its leader. Only reads',
+  summary: SUMMARIES.diagnose,
   examples: [
     ['diagnose', 'On a control-plane node, as root: it finds etcd and its certificates'],
     ['diagnose --endpoints 10.0.0.1:2379 --for 10m', 'All members of this cluster, for ten minutes'],

@@ -2,15 +2,16 @@
 import { DISK_MODELS, findDiskModel, modelQuantileMs, type DiskModel } from '../../../common/disk-models/index.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { IDLE_CLUSTER, judgeFit } from '../../judge/plan/index.ts';
-import { fitText } from '../../report/wording/disk-models.ts';
+import { fitText } from '../../wording/disk-models.ts';
 import type { KnownDisk } from '../../results/documents.ts';
 import { listOption, text } from '../../tasks/options.ts';
 import { defineCommand } from '../command.ts';
 import { DETAILS_OPTION, print } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const disksCommand = defineCommand({
   name: 'disks',
-  summary: 'List the known disks with their fsync latency, IOPS and sources',
+  summary: SUMMARIES.disks,
   examples: [
     ['disks', 'Cloud volumes, local disks and network storage'],
     ['disks gp3 io2:5000iops gp2:334GiB', 'Some of them; sizes and provisioned IOPS can be chosen'],

@@ -1,11 +1,9 @@
 /** `etcdmark fleet probe`: tests the disks of all members of a cluster, each on its own host. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { chosenIn, type Plan, plannedSize } from '../../capacity/index.ts';
+import { classesDocument, fleetDocument, type FleetLimits } from '../../assemble/fleet.ts';
 import {
   admissionText,
-  classesDocument,
-  fleetDocument,
   MOUNT,
   parseNodeSelector,
   printedClassJobs,
@@ -14,13 +12,14 @@ import {
   standaloneJob,
   startOnNodes,
   yamlOf,
-  type Fleet,
   type FleetEnvironment,
-  type FleetLimits,
   type StartedAgents,
 } from '../../fleet/index.ts';
 import { DISTRIBUTION_IDS } from '../../host/distributions.ts';
+import { chosenIn, plannedSize } from '../../judge/plan/chosen.ts';
 import { parseBudget, WAL_BUDGETS, type ProbeOptions } from '../../probe/index.ts';
+import type { Fleet } from '../../results/fleet.ts';
+import type { Plan } from '../../results/plan.ts';
 import { upgradedHost } from '../../store/upgrade.ts';
 import { commandText } from '../../tasks/context.ts';
 import {
@@ -51,10 +50,12 @@ import {
   startOnHosts,
   usualVolumeBytes,
 } from '../../tasks/remote-hosts.ts';
-import { defineCommand, exitCodeOf, type CommandContext, type GLOBAL_OPTIONS } from '../command.ts';
+import { defineCommand, exitCodeOf, type CommandContext } from '../command.ts';
+import type { GLOBAL_OPTIONS } from '../global-options.ts';
 import { DETAILS_OPTION, print, REPORT_OPTION, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
 import { definedOf } from '../../../common/base/defined.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const OPTIONS = {
   path: option(
@@ -127,7 +128,7 @@ type FleetArguments = Omit<Values<typeof OPTIONS>, 'nodes'> & ClusterArguments &
 
 export const fleetProbeCommand = defineCommand({
   name: 'fleet probe',
-  summary: 'Test the disks of all members of a cluster, each on its own host',
+  summary: SUMMARIES.fleet,
   examples: [
     [
       'fleet probe --hosts node-1,node-2,node-3',

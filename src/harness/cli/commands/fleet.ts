@@ -5,6 +5,7 @@ import { UsageError } from '../../../common/base/errors.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { nodeDisk } from '../../../common/platform/node-disk.ts';
 import { EXIT } from '../../../common/platform/process.ts';
+import { probeResult } from '../../assemble/probe.ts';
 import { serveAgent, watchDisk } from '../../fleet/index.ts';
 import { DISTRIBUTIONS } from '../../host/distributions.ts';
 import { environmentOf } from '../../host/environment.ts';
@@ -40,7 +41,15 @@ const agentCommand = defineCommand({
     const environment = environmentOf(version);
     // The first process of a container sees no others.
     const isContainer = process.pid === 1;
-    await serveAgent({ input: process.stdin, output: process.stdout, clock, signal, environment, isContainer });
+    await serveAgent({
+      input: process.stdin,
+      output: process.stdout,
+      clock,
+      signal,
+      environment,
+      isContainer,
+      probeResult,
+    });
     return EXIT.done;
   },
 });

@@ -8,10 +8,11 @@ import { bisectCodeOf } from '../bisect.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { writes } from '../outputs.ts';
 import { CI_OPTIONS, DETAILS_OPTION, extentOf, print, REPORT_OPTION, saveReports } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const gateCommand = defineCommand({
   name: 'gate',
-  summary: 'Decide whether a new etcd, flag or disk is slower than the old one, measured alternately on this machine',
+  summary: SUMMARIES.gate,
   examples: [
     ['gate --baseline 3.6.16 --candidate ./bin/etcd', 'Your own build against a release, which is downloaded'],
     ["gate --baseline etcd --candidate 'etcd --snapshot-count=1000'", 'One etcd with and without a flag'],

@@ -16,6 +16,7 @@ import { defineCommand, jsonText } from '../command.ts';
 import { option, mibPerSecond, measuredSeconds, text } from '../../tasks/options.ts';
 import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/target-options.ts';
 import { writes } from '../outputs.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const METRICS_TIMEOUT_MS = 10_000;
 /** Assumed, for the time left. */
@@ -23,7 +24,7 @@ const COUNTING_S = 5;
 
 export const learnCommand = defineCommand({
   name: 'learn',
-  summary: 'Watch a running cluster, and write a profile of its load. Stores no key, name or value',
+  summary: SUMMARIES.learn,
   examples: [
     ['learn --endpoints 10.0.0.1:2379 --apiserver ~/.kube/config', 'Writes and reads of five minutes, as learned.yaml'],
     [

@@ -1,7 +1,7 @@
 /** `etcdmark plan`: what an etcd needs for a cluster of a given size, and which disks carry it. */
 import { extname } from 'node:path';
 import { EXIT } from '../../../common/platform/process.ts';
-import { SETTING_FORMATS } from '../../report/wording/settings-text.ts';
+import { SETTING_FORMATS } from '../../report/settings-text.ts';
 import { planSettingsText, render, settingsWarning } from '../../report/index.ts';
 import { oneOf, option } from '../../tasks/options.ts';
 import { PLAN_OPTIONS } from '../../tasks/plan-options.ts';
@@ -17,6 +17,7 @@ import {
   OWN_CI_OPTIONS,
   saveReports,
 } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const OTHER_FORMATS = new Map([
   ['.json', 'JSON, use --json > FILE'],
@@ -25,7 +26,7 @@ const OTHER_FORMATS = new Map([
 
 export const planCommand = defineCommand({
   name: 'plan',
-  summary: 'Compute the database, memory and disk that etcd needs for a cluster',
+  summary: SUMMARIES.plan,
   examples: [
     ['plan --nodes 500 --provider aws', 'For a new cluster: the volume and the machine types'],
     ['plan --apiserver ~/.kube/config', 'For your cluster, from the metrics of its kube-apiserver'],

@@ -3,7 +3,8 @@ import { UsageError, type OperationError } from '../../../common/base/errors.ts'
 import { serializeModel } from '../../../common/disk-models/index.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { hostTree, modelFromProbe, probedDirectory, recordFacts } from '../../probe/index.ts';
+import { modelFromProbe } from '../../assemble/disk-model.ts';
+import { hostTree, probedDirectory, recordFacts } from '../../probe/index.ts';
 import { faultOf } from '../../results/run/index.ts';
 import { probesOf } from '../../store/bundles.ts';
 import { addToHistory, historyWith } from '../../store/probe-history.ts';
@@ -13,13 +14,14 @@ import { defineCommand, exitCodeOf } from '../command.ts';
 import { writes, outputFile } from '../outputs.ts';
 import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, OWN_CI_OPTIONS, saveReports } from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 /** The minute of a default probe, and its start. */
 const TURN_S = 65;
 
 export const probeCommand = defineCommand({
   name: 'probe',
-  summary: 'Test whether the disk under each path is good enough for etcd',
+  summary: SUMMARIES.probe,
   examples: [
     ['probe /var/lib/etcd', 'One disk; exit code 0 for pass, 99 for fail, 3 for inconclusive'],
     ['probe --nodes 300 --database-size 4GB .', 'For your cluster, and whether the volume is large enough'],

@@ -14,10 +14,11 @@ import { oneOf, oneOfText, option, text } from '../../tasks/options.ts';
 import { dryRun, measuredMs, type Profile, profileJsonSchema, silentSourcesText } from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { print } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const profilesCommand = defineCommand({
   name: 'profiles',
-  summary: 'List the workload profiles, show one, or check a file',
+  summary: SUMMARIES.profiles,
   examples: [
     ['profiles', 'The profiles that come with etcdmark'],
     ['profiles show kubectl-apply-storm', 'One profile in full, with its parameters and the source of every number'],

@@ -11,10 +11,11 @@ import { listOption, oneOf, option, text } from '../../tasks/options.ts';
 import { defineCommand, jsonText } from '../command.ts';
 import { outputFile } from '../outputs.ts';
 import { DETAILS_OPTION, linksToRuns, OWN_REPORT_OPTION, printOrSave, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const reportCommand = defineCommand({
   name: 'report',
-  summary: 'Render a stored result again; several runs or disk probes are compared',
+  summary: SUMMARIES.report,
   examples: [
     ['report reports/runs/2026-11-20T10-00-00Z-assess', 'What assess or run measured; on a terminal as text'],
     ['report RUN-A RUN-B --report both.html', 'Two runs beside each other'],

@@ -13,10 +13,11 @@ import { withCompaction } from '../../runner/index.ts';
 import { dryRun } from '../../workload/index.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
 import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const runCommand = defineCommand({
   name: 'run',
-  summary: 'Drive one workload profile against a target and store the result',
+  summary: SUMMARIES.run,
   examples: [
     ['run kubectl-apply-storm', 'On the bundled cluster of three members'],
     ['run event-flood --slo "p99<50ms"', 'Fail (exit code 99) if a response time limit is missed'],

@@ -24,10 +24,12 @@ import {
 import { listOption, oneOf, option, text, toggle, type Kind, type Values } from '../../tasks/options.ts';
 import { CLUSTER_OPTIONS, clusterSettings } from '../../tasks/target-options.ts';
 import { answered } from '../../report/index.ts';
-import { defineCommand, jsonText, type CommandContext, type GLOBAL_OPTIONS } from '../command.ts';
+import { defineCommand, jsonText, type CommandContext } from '../command.ts';
+import type { GLOBAL_OPTIONS } from '../global-options.ts';
 import { defineGroup } from '../group.ts';
 import { print } from '../print.ts';
 import { definedOf } from '../../../common/base/defined.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const newMember: Kind<NewMember> = {
   placeholder: 'NAME=PEER-URL',
@@ -124,7 +126,7 @@ const listCommand = defineCommand({
 
 export const runbookCommand = defineGroup({
   name: 'runbook',
-  summary: 'Print what to type to repair or change this cluster, or do it with --run',
+  summary: SUMMARIES.runbook,
   examples: [
     ['runbook', listCommand.summary],
     ['runbook recover-space --endpoints 10.0.0.1:2379', 'The database is full'],

@@ -11,6 +11,7 @@ import { countOf } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import { linesOf } from '../lines.ts';
 import { Collection } from './collection.ts';
+import { detailsIn } from './details.ts';
 import { type LogFile, withLogFiles } from './log-files.ts';
 import { Part } from './part.ts';
 import { placeOf, podOf } from './writers.ts';
@@ -89,6 +90,7 @@ async function readFiles(
     machine: [],
     events: counted.map(({ writer, count, longest, ...times }) => ({
       ...longest,
+      ...detailsIn(longest.text),
       text: longest.text && excerptOf(longest.text),
       member: members[writer]!.name,
       t: secondOf(times.fromMs),

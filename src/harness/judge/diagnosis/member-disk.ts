@@ -23,7 +23,7 @@ type Percentile = 'slow-mean' | 'slow-p99' | 'quick-p99' | 'few-slow' | 'same-bu
 /** What the deciding check found. */
 export type DiskFinding =
   | Ruling<Percentile, { readonly figure: 'syncs' | 'commits'; readonly times: Buckets; readonly needed: number }>
-  | Ruling<'long-call' | 'write-wait', { readonly check: DiskCheck }>
+  | Ruling<'long-call' | 'write-wait' | 'other-check', { readonly check: DiskCheck }>
   | Ruling<'logged-syncs', { readonly count: number }>;
 
 export interface MemberDisk {
@@ -123,11 +123,17 @@ function summarize(member: Observed, context: Case): MemberDisk | undefined {
   };
 }
 
+const HISTOGRAMS: Partial<Record<DiskCheck['id'], 'syncs' | 'commits'>> = {
+  'wal-fsync': 'syncs',
+  'backend-commit': 'commits',
+};
+
 function findingFor(check: DiskCheck, { answered }: Observed): DiskFinding {
   const { id, verdict, fromS, toS, needed = 0 } = check;
   if (id === 'stall' || id === 'write-wait') return { id: id === 'stall' ? 'long-call' : id, check, fromS, toS };
   const during = answered.filter(({ t, seconds }) => t - seconds >= (fromS ?? -Infinity) && t <= (toS ?? Infinity));
-  const figure = id === 'wal-fsync' ? 'syncs' : 'commits';
+  const figure = HISTOGRAMS[id];
+  if (figure === undefined) return { id: 'other-check', check, fromS, toS };
   const times = addBuckets(during.map((one) => one[figure]));
   return { id: percentileFinding(times, check.outside ? 'fail' : verdict, needed), figure, times, needed, fromS, toS };
 }

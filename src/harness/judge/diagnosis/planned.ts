@@ -1,5 +1,12 @@
 /** Tells trouble from what every start, orderly stop and transfer of leadership brings with it. */
-import { groupedBy, isNear, ofKind, type EventKind, type MemberEvent } from '../../results/diagnosis/events.ts';
+import {
+  groupedBy,
+  isNear,
+  ofKind,
+  type EventKind,
+  type MemberEvent,
+  hasDetail,
+} from '../../results/diagnosis/events.ts';
 import { RESTART_S, unfinishedStarts, unloggedStarts, unplannedStops } from './stops.ts';
 import { finishedWaits, REPEAT_S, startWaits } from './waits.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
@@ -103,7 +110,7 @@ function unloggedTransfers(events: readonly MemberEvent[]): MemberEvent[] {
   return ofKind(events, 'election').flatMap((election) => {
     const { t, member } = election;
     const first = failures.find((one) => one.member === member && one.endT > t - 5);
-    if (first === undefined || first.t < t || first.t > t + 1.5 || /timeout/.test(first.text ?? '')) return [];
+    if (first === undefined || first.t < t || first.t > t + 1.5 || hasDetail(first, 'timeout')) return [];
     const isBack = returns.some((one) => one.peer === first.peer && one.t > first.t + 1 && one.t < t + RESTART_S);
     return isBack && first.peer !== election.peer ? [{ ...election, kind: 'transfer' as const, peer: first.peer }] : [];
   });

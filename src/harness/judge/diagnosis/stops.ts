@@ -1,6 +1,6 @@
 /** Tells a planned restart from a restart loop and from a member that stays down. */
+import { hasDetail, groupedBy, ofKind, totalOf, type MemberEvent } from '../../results/diagnosis/events.ts';
 import { sum } from '../../results/stats/index.ts';
-import { groupedBy, ofKind, totalOf, type MemberEvent } from '../../results/diagnosis/events.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 /** Assumed: a planned restart, even of the machine, is over after this time. */
@@ -46,7 +46,8 @@ export function unfinishedStarts(events: readonly MemberEvent[], { samples }: Ti
     if (samples.some(({ member, t, answerMs }) => member === start.member && t > start.t && answerMs !== null))
       return [];
     const stop = ofKind(since, 'stop').find(({ t }) => t >= start.t);
-    if (stop?.text?.startsWith('closing') !== true) return [{ ...start, kind: 'unfinished-start', text: undefined }];
+    if (stop === undefined || !hasDetail(stop, 'closed-itself'))
+      return [{ ...start, kind: 'unfinished-start', text: undefined }];
     return [{ ...(ofKind(since, 'warning').at(-1) ?? stop), kind: 'failed-start' }];
   });
 }
@@ -80,7 +81,7 @@ export function lastStop(events: readonly MemberEvent[]): MemberEvent | undefine
 /** `events` are those of one member. systemd's counter also has the restarts before the log begins. */
 export function systemdRestarts(events: readonly MemberEvent[]): number {
   const restarts = ofKind(events, 'unit-restart');
-  return Math.max(totalOf(restarts), Number(/counter is at (\d+)/.exec(restarts.at(-1)?.text ?? '')?.[1] ?? 0));
+  return Math.max(totalOf(restarts), restarts.at(-1)?.restarts ?? 0);
 }
 
 function stopsOf(life: readonly MemberEvent[]): MemberEvent[] {

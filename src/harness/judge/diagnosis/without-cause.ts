@@ -1,4 +1,13 @@
 /** The answer if no rule finds a cause. It is `none` only if the data could have shown trouble, and shows none. */
+import {
+  hasDetail,
+  longestOf,
+  ofKind,
+  totalOf,
+  TROUBLES,
+  type MemberEvent,
+  type TroubleKind,
+} from '../../results/diagnosis/events.ts';
 import type { DiskCheck } from '../disk/shapes.ts';
 import { sum } from '../../results/stats/index.ts';
 import { earlierChanges, isWatched, median, names, type Case, type FoundInCluster } from './case.ts';
@@ -6,8 +15,6 @@ import { isHeard, lastError, PAUSE_MS, silentS, type Silent } from './causes/abs
 import { LEAST_READS } from './causes/network.ts';
 import { type Coverage, coverageOf } from './coverage.ts';
 import { longestMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import { longestOf, ofKind, totalOf, TROUBLES } from '../../results/diagnosis/events.ts';
-import type { MemberEvent, TroubleKind } from '../../results/diagnosis/events.ts';
 import { commitWarning } from './member-disk.ts';
 import { slowCalls, type SlowCalls } from './slow-calls.ts';
 import { lastStop } from './stops.ts';
@@ -152,12 +159,12 @@ function unexplainedChanges(context: Case): Doubt | undefined {
   return { id: 'unexplained-changes', cause, count, isSinceStart, remedies };
 }
 
-/** What the kind and the text of an event hint at, for trouble that is none of the causes. */
+/** What the kind and the details of an event hint at, for trouble that is none of the causes. */
 const HINTS = [
-  [/^clock-drift/, 'compare-clocks'],
-  [/certificate has expired/, 'renew-certificates'],
-  [/x509|tls: /, 'client-tls'],
-  [/too many open files|file descriptors/, 'open-files'],
+  ['clock-drift', 'compare-clocks'],
+  ['expired-certificate', 'renew-certificates'],
+  ['tls', 'client-tls'],
+  ['open-files', 'open-files'],
 ] as const;
 
 function unexplainedEvents(context: Case): Extract<Doubt, { id: 'unexplained-events' }> | undefined {
@@ -176,7 +183,9 @@ function unexplainedEvents(context: Case): Extract<Doubt, { id: 'unexplained-eve
   const slowest = longestOf(ofKind(events, ...slow));
   const kind = isShort && (slowest?.ms ?? 0) >= RARE.longestMs ? (slowest!.kind as TroubleKind) : kinds[0];
   const found = ofKind(events, kind);
-  const hint = HINTS.find(([pattern]) => events.some((one) => pattern.test(`${one.kind} ${one.text}`)));
+  const hint = HINTS.find(([code]) =>
+    events.some((one) => (code === 'clock-drift' ? one.kind === code : hasDetail(one, code))),
+  );
   const remedies = [...(hint ? [hint[1]] : []), ...missingSources(context)];
   const on = found.map(({ member }) => member);
   return { id: 'unexplained-events', cause, kind, count: totalOf(found), on, worst: longestOf(found)!, remedies };

@@ -1,14 +1,14 @@
 /** Why a probed disk missed a limit, and what helps against that. It changes no verdict. */
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
-import type { DiskCheck, Measured } from './shapes.ts';
+import type { DiskCheck, Measured, DiskRemedy } from './shapes.ts';
 import { longestProbedMs } from './stored.ts';
 import { DEVICE_WRITES_PER_SYNC, LARGE_COMMIT_WRITES, PAGE_BYTES, RECENT_BATCH_SIZES } from './writes.ts';
 
 export type DiskCause =
-  | Ruling<'slow-sync' | 'wakes-up' | 'low-throughput', { measured: number }>
-  | Ruling<'low-iops', { measured: number; commitMs: number }>
-  | Ruling<'stalls', { measured: number; count: number; everyS: number }>;
+  | Ruling<'slow-sync' | 'wakes-up' | 'low-throughput', { remedy: DiskRemedy; measured: number }>
+  | Ruling<'low-iops', { remedy: DiskRemedy; measured: number; commitMs: number }>
+  | Ruling<'stalls', { remedy: DiskRemedy; measured: number; count: number; everyS: number }>;
 
 const { dominantShare, throughputHeadroom } = DEFAULT_THRESHOLDS;
 const LARGE_COMMIT_BYTES = RECENT_BATCH_SIZES.at(-1)!.pages * PAGE_BYTES;

@@ -5,7 +5,7 @@ import { sum } from '../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Limit, type Thresholds } from '../thresholds.ts';
 import { type Bounds, slowCount, totalMs } from './bounds.ts';
 import { excessTime, judgeCount, SLOW_SHARE } from './percentile.ts';
-import type { CheckId, DiskCheck, Doubt, Found, LostTime } from './shapes.ts';
+import type { CheckId, DiskCheck, Doubt, Found, LostTime, DiskRemedy } from './shapes.ts';
 import { isStall, stallLimitMs, type Timeouts } from './stalls.ts';
 import { DURABILITY, judgeSafety, judgeSize, judgeSpeed, type VolumeFigures } from './volume.ts';
 import type { Window } from './windows.ts';
@@ -29,7 +29,7 @@ interface DiskRule {
   /** A citation, or the name of the threshold that has it. */
   readonly source: string;
   /** What helps unless it passes. With `warns`, also after a warning. */
-  readonly remedy?: string;
+  readonly remedy?: DiskRemedy;
   readonly warns?: true;
   /** Undefined if the subject lacks the figure. */
   readonly judge: (subject: Subject, limits: Limits) => Found | undefined;

@@ -76,7 +76,9 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   const [low, high] = p99Bounds(shown, samples, confidence);
   const p99IntervalMs: JudgedFio['p99IntervalMs'] = high === Infinity ? null : [low, high];
   // More of fio's samples would tell no more about commits, so the probe decides what they leave open.
-  const advised = checks.map((one) => (one.doubt && !one.outside ? { ...one, remedy: 'fio-near-limit' } : one));
+  const advised = checks.map((one) =>
+    one.doubt && !one.outside ? { ...one, remedy: 'fio-near-limit' as const } : one,
+  );
   return { checks: worstFirst(advised), obstacle, shown, writesWaited, samples, longestMs, p99IntervalMs };
 }
 

@@ -1,8 +1,9 @@
 /** What a stored probe says. Nothing here changes its verdict. */
-import { type Check, type Probe, worstFirst } from '../../results/run/index.ts';
+import { type Check, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { CHECKS, judgeDisk, OWN_DOUBTS } from './checks.ts';
 import type { CheckId, DiskCheck } from './shapes.ts';
+import { judgedRung } from './steps.ts';
 import { doubtsFor } from './warnings.ts';
 
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
@@ -48,4 +49,19 @@ function checksForEtcd(probe: Probe): DiskCheck[] {
   const whole = { walFsyncMs, backendCommitMs, writeWaitMs, longestMs: [longestMs, longestMs] as const, doubts };
   const slowest = slowestPeriod && { ...slowestPeriod, walFsyncMs: slowestPeriod.latencyMs, doubts };
   return judgeDisk([whole, ...(slowest ? [slowest] : [])], { confidence, isStrict, isForecast: true });
+}
+
+/** The latency that the verdict is about. */
+export function judgedLatency(probe: Probe): Latency {
+  if (probe.recipe === 'backend') return probe.backendCommitMs ?? emptyLatency();
+  return judgedRung(probe.ladder ?? [])?.responseMs ?? probe.walFsyncMs;
+}
+
+/** The neighbours with which the WAL fails, although it does not fail without them. */
+export function harmfulNeighbours(phases: Readonly<NonNullable<Probe['phases']>>): string[] {
+  const member = phases.find((phase) => phase.beside.length === 1);
+  if (member === undefined || member.verdict === 'fail') return [];
+  return phases
+    .filter((phase) => phase.beside.length > 1 && phase.verdict === 'fail')
+    .flatMap((phase) => phase.beside.slice(1));
 }

@@ -50,7 +50,12 @@ export function judgeSpeed({ has = {}, minimum = {} }: VolumeFigures, key: 'iops
   // Writes of one page also wait for a limit of throughput, so too low a limit hides how many of them the volume allows.
   const { mibPerS = Infinity } = has;
   const isHidden = key === 'iops' && mibPerS < minimum.mibPerS! && measured * PAGE_BYTES >= (mibPerS * 2 ** 20) / 2;
-  const found = { measured, needed, doubt: 'near-limit', excess: { share: 1 - measured / (MEASURED_SHARE * needed) } };
+  const found = {
+    measured,
+    needed,
+    doubt: 'near-limit',
+    excess: { share: 1 - measured / (MEASURED_SHARE * needed) },
+  } as const;
   return { ...found, verdict: verdict === 'fail' && isHidden ? 'inconclusive' : verdict };
 }
 

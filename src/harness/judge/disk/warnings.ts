@@ -124,10 +124,13 @@ export function warningRole(code: string): WarningRule['role'] {
   return RULES.get(code)?.role;
 }
 
+type Warnings = typeof WARNINGS;
+type DoubtingWarning = { [Id in keyof Warnings]: Warnings[Id] extends { doubt: object } ? Id : never }[keyof Warnings];
+
 export function doubtsFor(codes: readonly string[]): Doubt[] {
   return codes.flatMap((code) => {
     const doubt = RULES.get(code)?.doubt;
-    return doubt ? { ...doubt, code } : [];
+    return doubt ? { ...doubt, code: code as DoubtingWarning } : [];
   });
 }
 

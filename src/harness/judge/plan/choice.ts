@@ -1,6 +1,7 @@
 /** Which disk to take. */
 import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
 import type { Verdict } from '../../results/run/index.ts';
+import type { JudgedOffer } from './computed.ts';
 import { type DiskJudgement, isProbablySlow, mayCarry } from './fit.ts';
 
 type Judged = Pick<DiskJudgement, 'verdict'>;
@@ -29,7 +30,8 @@ export function planVerdict(deciding: Judged | undefined, offers: readonly Judge
   return deciding?.verdict ?? (offers.every(({ verdict }) => verdict === 'fail') ? 'fail' : 'inconclusive');
 }
 
-/** For a cluster that may outgrow Kubernetes or etcd. `text` says so. */
-export function withoutPass<Offer extends Judged>(offer: Offer, text: string): Offer {
-  return offer.verdict === 'pass' ? { ...offer, verdict: 'inconclusive', text } : offer;
+/** For a cluster that may outgrow Kubernetes or etcd. */
+export function withoutPass(offer: JudgedOffer): JudgedOffer {
+  const verdict = 'inconclusive';
+  return offer.verdict === 'pass' ? { ...offer, verdict, ruling: { id: 'beyond-limits', verdict } } : offer;
 }

@@ -46,6 +46,7 @@ interface Lack {
 
 export type FitRuling =
   | ModelRuling
+  | Ruling<'beyond-limits', { verdict: Verdict }>
   | Ruling<'below-minimum' | 'undecided', { verdict: Verdict; check: ReturnType<typeof judgeDisk>[number] }>
   | Ruling<'below-recommended' | 'unknown-savings', { verdict: Verdict; measured: number; needed: number }>;
 

@@ -11,4 +11,4 @@ export { isBeyond, KUBERNETES_MOST, MOST_DATABASE_BYTES, nearestLimit, untried }
 export type { SizeLimit, TriedLimit } from './limits.ts';
 export { type DiskLoad, IDLE_CLUSTER, writesOf } from './load.ts';
 export { diskNeed, leastSpeed, MARGIN, MOST_SAVED_S } from './need.ts';
-export { remediesForFile, type Remedy, REMEDY_IDS, worthwhile } from './remedies.ts';
+export { remediesForFile, type Remedy, worthwhile } from './remedies.ts';

@@ -50,3 +50,6 @@ export function machineOf(
     ...(provider === 'metal' && { enduranceBytes: DRIVE_YEARS * bytesPerYear }),
   };
 }
+
+export const GUIDE_SOURCE =
+  'etcd, hardware recommendations: https://github.com/etcd-io/website/blob/f45bc9589983/content/en/docs/v3.5/op-guide/hardware.md';

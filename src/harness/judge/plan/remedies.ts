@@ -1,4 +1,5 @@
 /** What makes a database smaller. */
+import { REMEDY_IDS } from '../../results/plan.ts';
 import type { Ruling } from '../ruling.ts';
 
 /** Source: assumed; less than this share of the database, or so few bytes, are not worth a sentence. */
@@ -9,24 +10,6 @@ export function worthwhile(remedies: readonly Remedy[], databaseBytes: number): 
     ({ savesBytes }) => savesBytes > Math.max(LEAST_SAVING.bytes, LEAST_SAVING.share * databaseBytes),
   );
 }
-
-export const REMEDY_IDS = [
-  'defragment',
-  'compact',
-  'compact-sooner',
-  'fewer-writes',
-  'move-events',
-  'prune-tekton',
-  'prune-argo',
-  'prune-jobs',
-  'fewer-replicasets',
-  'fewer-releases',
-  'fewer-objects',
-  'free-unexplained',
-  'shorter-event-ttl',
-  'fewer-images',
-  'smaller-objects',
-] as const;
 
 /** Where objects are to be deleted, nobody knows how many can go: `savesBytes` is then all of them. A setting goes from `measured` to `needed` seconds. */
 export type Remedy = Ruling<(typeof REMEDY_IDS)[number], { savesBytes: number; kind?: string | undefined }>;

@@ -1,4 +1,5 @@
 /** What a run stores about the disks of its members, judged as in a diagnosis. */
+import { sharingMembers } from '../../results/run/describe.ts';
 import { isMeasured, type Latency, type MeasuredRun, type RunEvent, worstFirst } from '../../results/run/index.ts';
 import { waitedMs } from '../cpu-waits.ts';
 import { longestMs } from '../disk/bounds.ts';
@@ -99,11 +100,6 @@ function withRemedy(check: DiskCheck, { disk, target, durationS }: MeasuredRun):
   if (isUntimed && target.diskModel === undefined) return { ...check, remedy: 'time-each-sync' };
   const isShort = lacksSamples(check) && durationS < LONG_LOAD_S - 1;
   return isShort ? { ...check, remedy: 'longer-load' } : { ...check, hasNoReserve: true };
-}
-
-/** Undefined if each member had a disk, or a model of one, to itself. */
-export function sharingMembers({ target }: MeasuredRun): number | undefined {
-  return target.colocated === true && target.members > 1 && target.diskModel === undefined ? target.members : undefined;
 }
 
 /** Whether the members missed a limit of the disk that one of them alone might meet. */

@@ -16,7 +16,6 @@ export function backendShape(directory: string): PagesSpec {
 /** The commits of etcd's database. */
 export const backend: Recipe = {
   name: 'backend',
-  description: 'commits scattered pages like etcd’s database, with one sync every 100 ms',
   neededBytes: BACKEND_BYTES,
   durationS: 120,
   options: [],
@@ -37,5 +36,4 @@ export const backend: Recipe = {
       },
     };
   },
-  view: ({ backendCommitMs = emptyLatency() }) => ({ judged: { latency: backendCommitMs, name: 'backend commit' } }),
 };

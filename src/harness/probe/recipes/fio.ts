@@ -8,7 +8,6 @@ const MIB = 1 << 20;
 /** One pass over a file of 22 MiB, where fio's --size ends the test. A very slow disk does not finish it in time. */
 export const fio2300: Recipe = {
   name: 'fio-2300',
-  description: 'the same as fio --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m',
   neededBytes: 32 * MIB,
   durationS: 120,
   options: ['ratePerS'],
@@ -19,7 +18,6 @@ export const fio2300: Recipe = {
 /** 60 s over a file of 100 MiB, which is overwritten from its start like with fio's --time_based. */
 export const fio8000: Recipe = {
   name: 'fio-8000',
-  description: 'the same with --bs=8000 --size=100m --runtime=60 --time_based, which OpenShift recommends',
   neededBytes: 112 * MIB,
   durationS: 60,
   options: ['ratePerS'],

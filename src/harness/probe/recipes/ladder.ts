@@ -6,11 +6,9 @@
  * passed and the lowest that did not, on a logarithmic scale.
  */
 import { isRateHeld, judgedRung } from '../../judge/index.ts';
-import { formatMs, formatRate, isMeasured, type Probe } from '../../results/run/index.ts';
+import { formatRate, type Probe } from '../../results/run/index.ts';
 import type { Measurement } from '../load/measurement.ts';
-import { WAL_BUDGETS } from './budgets.ts';
-import { appendResult, loadSpec, WAL_BYTES, walShape } from './recipe.ts';
-import type { Recipe, RecipeContext, RecipeTable } from './recipe.ts';
+import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext } from './recipe.ts';
 
 /** etcd's hardware recommendations: at least 50 sequential IOPS. */
 const LOWEST_RATE_PER_S = 50;
@@ -25,36 +23,11 @@ type Rung = NonNullable<Probe['ladder']>[number];
 
 export const ladder: Recipe = {
   name: 'ladder',
-  description: 'finds the highest rate of synced writes whose p99 stays within the budget',
   neededBytes: WAL_BYTES,
   durationS: 80,
   options: ['recordSizes'],
   run: climb,
-  view: (probe) => {
-    const rungs = probe.ladder ?? [];
-    const judged = judgedRung(rungs);
-    if (judged === undefined) return {};
-    return {
-      judged: { latency: judged.responseMs, name: `response at ${formatRate(judged.ratePerS)}` },
-      headline: headline(rungs, judged, `the ${formatMs(probe.budgetMs ?? WAL_BUDGETS.etcd.p99Ms)} budget`),
-      table: rungTable(rungs),
-    };
-  },
 };
-
-/** Only rates with a verdict count. */
-function headline(rungs: readonly Rung[], { ratePerS, verdict, responseMs }: Rung, budget: string): string {
-  if (verdict === 'fail') return `Synced writes exceed ${budget} even at ${formatRate(ratePerS)}.`;
-  if (verdict !== 'pass') {
-    const seen = isMeasured(responseMs)
-      ? ` At ${formatRate(ratePerS)}, 99% of them took under ${formatMs(responseMs.p99)}.`
-      : '';
-    return `It is inconclusive how many synced writes per second stay within ${budget}.${seen}`;
-  }
-  const next = [...rungs].sort((a, b) => a.ratePerS - b.ratePerS).find((rung) => rung.ratePerS > ratePerS);
-  const limit = next?.verdict === 'fail' ? 'Up to' : 'At least up to';
-  return `${limit} ${formatRate(ratePerS)}, synced writes stay within ${budget}.`;
-}
 
 async function climb(context: RecipeContext): ReturnType<Recipe['run']> {
   const rungs: { rung: Rung; measurement: Measurement }[] = [];
@@ -109,23 +82,5 @@ function rungOf(measurement: Measurement, ratePerS: number, budgetMs: number): R
     serviceMs: syncMs,
     withinBudget: !partial && isRateHeld({ ratePerS, achievedPerS, responseMs: judgedMs }, budgetMs),
     verdict,
-  };
-}
-
-function rungTable(rungs: readonly Rung[]): RecipeTable {
-  return {
-    title: 'Latency by rate',
-    columns: ['Requested', 'Reached', 'p50', 'p99', 'fdatasync p99', 'Within the budget'],
-    rows: rungs.map(({ ratePerS, achievedPerS, responseMs, serviceMs, withinBudget, verdict }) => [
-      formatRate(ratePerS),
-      formatRate(achievedPerS),
-      isMeasured(responseMs) ? formatMs(responseMs.p50) : '–',
-      isMeasured(responseMs) ? formatMs(responseMs.p99) : '–',
-      isMeasured(serviceMs) ? formatMs(serviceMs.p99) : '–',
-      { pass: withinBudget ? 'yes' : 'rate not reached', fail: 'no', inconclusive: 'inconclusive' }[
-        verdict ?? 'inconclusive'
-      ],
-    ]),
-    note: 'p50 and p99 start at the scheduled time of the write.',
   };
 }

@@ -31,8 +31,6 @@ const LEASE_BYTES = 1000;
 
 export const member: Recipe = {
   name: 'member',
-  description:
-    'uses the disk as one member does: WAL syncs as a load makes them due, database commits, and a compaction',
   neededBytes: WAL_BYTES + MOST_GROUP_BYTES + DATABASE_FILE_BYTES + TRAITS_BYTES,
   durationS: MINUTE_S,
   options: ['profile', 'plan', 'ratePerS', 'recordSizes', 'enduranceBytes'],

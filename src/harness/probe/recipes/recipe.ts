@@ -1,6 +1,5 @@
-/** What a recipe is, and what recipes share. A new recipe is one file in this folder and one line in `index.ts`. */
-import type { Latency, PlannedNeeds, Probe, StatedCluster, Verdict } from '../../results/run/index.ts';
-import { isMeasured } from '../../results/run/index.ts';
+/** What a recipe is, and what recipes share. A new recipe is one file in this folder and one line in `index.ts`. report/describe/probe-recipes.ts has its words. */
+import { type PlannedNeeds, type Probe, type StatedCluster, isMeasured } from '../../results/run/index.ts';
 import type { Window } from '../../judge/index.ts';
 import { SEGMENT_BYTES } from '../../../common/api/limits.ts';
 import type { AppendSpec, LoadShape, LoadSpec, NeighbourName } from '../load/load.ts';
@@ -17,8 +16,6 @@ export const WAL_BYTES = 3 * SEGMENT_BYTES + 8 * MIB;
 export interface Recipe {
   /** Its name for --recipe. */
   readonly name: string;
-  /** What it measures, in one phrase, for reports. */
-  readonly description: string;
   /** The free space that it needs. */
   readonly neededBytes: number;
   /** The longest time that all its measurements take together, unless --duration is given. */
@@ -30,8 +27,6 @@ export interface Recipe {
   /** The flags with which fio measures the same, for --with-fio. */
   readonly fioFlags?: readonly string[];
   readonly run: (context: RecipeContext) => Promise<RecipeResult>;
-  /** The part of the report that only this recipe has. Reports always show the latencies and the volume. */
-  readonly view?: (probe: Probe) => RecipeView;
 }
 
 /** Options that only some recipes use. */
@@ -90,27 +85,6 @@ export interface RecipeResult {
   readonly windows?: readonly Window[];
   /** The number of syncs of all loads. */
   readonly syncs: number;
-}
-
-export interface RecipeView {
-  /** The latency that the verdict is about; by default the WAL's fdatasync. */
-  readonly judged?: {
-    readonly latency: Latency;
-    /** What was timed, such as `WAL fsync`. */
-    readonly name: string;
-  };
-  /** The result in one sentence, instead of a sentence about the p99. */
-  readonly headline?: string;
-  /** More reasons for the verdict, one sentence each. */
-  readonly reasons?: readonly { readonly verdict: Verdict | 'warning'; readonly text: string }[];
-  readonly table?: RecipeTable;
-}
-
-export interface RecipeTable {
-  readonly title: string;
-  readonly columns: readonly string[];
-  readonly rows: readonly (readonly string[])[];
-  readonly note?: string;
 }
 
 /** The WAL as etcd writes it. */

@@ -7,7 +7,7 @@
  */
 import type { Window } from '../../judge/index.ts';
 import { latencyOf } from '../../results/histogram.ts';
-import { formatMs, formatRate, formatSeconds, type Latency, type Probe } from '../../results/run/index.ts';
+import type { Latency, Probe } from '../../results/run/index.ts';
 import { changePoints, type ChangePoint, sum } from '../../results/stats/index.ts';
 import type { Measurement, Second } from '../load/measurement.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe } from './recipe.ts';
@@ -18,13 +18,10 @@ const DEFAULT_DURATION_S = 2400;
 /** Burst credits count as used up if the rate falls below this share and stays there. */
 const BURST_FALL = 0.8;
 
-const SHOWN_CHANGES = 6;
-
 type Sustained = NonNullable<Probe['sustained']>;
 
 export const sustained: Recipe = {
   name: 'sustained',
-  description: 'writes like etcd for 40 minutes, to find out when burst credits run out and how fast the disk is then',
   neededBytes: WAL_BYTES,
   durationS: DEFAULT_DURATION_S,
   options: ['ratePerS', 'recordSizes', 'projectedRatePerS'],
@@ -38,7 +35,6 @@ export const sustained: Recipe = {
     const probe = { ...result.probe, sustained: withBurstLatency(found, main) };
     return { ...result, probe, windows: afterChanges(found, main) };
   },
-  view: (probe) => ({ reasons: sentences(probe).map((text) => ({ verdict: 'warning', text })) }),
 };
 
 /** Adds the latencies before the credits ran out. */
@@ -92,30 +88,4 @@ function exhaustionAt(burst: NonNullable<Sustained['burst']>, ratePerS: number |
   const creditSyncs = (burst.ratePerS - burst.baselineRatePerS) * burst.endedAtS;
   const usedPerS = ratePerS - burst.baselineRatePerS;
   return { ratePerS, afterS: usedPerS <= 0 ? null : creditSyncs / usedPerS };
-}
-
-function sentences({ sustained: found, durationS = 0 }: Probe): string[] {
-  if (found === undefined) return [];
-  const { burst, exhaustion, changes } = found;
-  const texts: string[] = [];
-  if (burst === null) texts.push(`Burst credits did not run out within ${formatSeconds(durationS)}.`);
-  else {
-    texts.push(
-      `Burst credits ran out after ${formatSeconds(burst.endedAtS)} at ${formatRate(burst.ratePerS)}. Without them the disk reaches ${formatRate(burst.baselineRatePerS)}.`,
-    );
-  }
-  if (exhaustion !== null) {
-    const when = exhaustion.afterS === null ? 'never run out' : `last ${formatSeconds(exhaustion.afterS)}`;
-    texts.push(`At ${formatRate(exhaustion.ratePerS)}, full burst credits would ${when}.`);
-  }
-  const others = changes.filter(({ atS, kind }) => kind === 'latency' || atS !== burst?.endedAtS);
-  for (const { atS, kind, before, after } of others.slice(0, SHOWN_CHANGES)) {
-    const format = kind === 'rate' ? formatRate : formatMs;
-    const what = kind === 'rate' ? 'The rate' : 'The median latency';
-    texts.push(`${what} changed from ${format(before)} to ${format(after)} after ${formatSeconds(atS)}.`);
-  }
-  if (others.length > SHOWN_CHANGES) {
-    texts.push(`The stored probe has ${others.length - SHOWN_CHANGES} more changes.`);
-  }
-  return texts;
 }

@@ -3,16 +3,16 @@
  * the WAL too slow. The WAL has a fixed rate, so that all phases are comparable.
  */
 import { definedOf } from '../../../common/base/defined.ts';
+import { harmfulNeighbours } from '../../judge/disk/stored.ts';
 import { judgedPhase } from '../../judge/index.ts';
 import { latencyOf } from '../../results/histogram.ts';
-import { formatMs, isMeasured, type Probe } from '../../results/run/index.ts';
+import type { Probe } from '../../results/run/index.ts';
 import { NEIGHBOURS, type LoadSpec, type NeighbourName, type RunningLoad } from '../load/load.ts';
 import type { Measurement } from '../load/measurement.ts';
 import { BACKEND_COMMITS_PER_S } from '../../judge/disk/writes.ts';
 import { NEIGHBOUR_FILE_BYTES, neighbourSpec } from '../load/neighbour-load.ts';
 import { BACKEND_BYTES, backendShape } from './backend.ts';
-import { appendResult, loadSpec, WAL_BYTES, walShape } from './recipe.ts';
-import type { Recipe, RecipeContext, RecipeTable, RecipeView, Step } from './recipe.ts';
+import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeContext, type Step } from './recipe.ts';
 import { sum } from '../../results/stats/index.ts';
 
 /** The WAL of a heavily loaded cluster: etcd's hardware recommendations name a few hundred IOPS. */
@@ -22,12 +22,10 @@ type Phase = NonNullable<Probe['phases']>[number];
 
 export const together: Recipe = {
   name: 'together',
-  description: 'runs WAL and backend at once, then adds each --neighbour in turn',
   neededBytes: WAL_BYTES + BACKEND_BYTES + NEIGHBOURS.length * NEIGHBOUR_FILE_BYTES,
   durationS: 60,
   options: ['ratePerS', 'recordSizes', 'neighbours'],
   run: runPhases,
-  view: (probe) => (probe.phases === undefined ? {} : viewOf(probe.phases, probe)),
 };
 
 interface MeasuredPhase {
@@ -104,38 +102,4 @@ function otherSpec(context: RecipeContext, other: OtherLoad): LoadSpec {
   const directory = context.nextDirectory();
   if (other === 'backend') return loadSpec(context, backendShape(directory), BACKEND_COMMITS_PER_S);
   return { ...neighbourSpec(other, directory), seed: context.nextSeed() };
-}
-
-/** The neighbours with which the WAL fails, although it does not fail without them. */
-function harmfulNeighbours(phases: readonly Phase[]): string[] {
-  const member = phases.find((phase) => phase.beside.length === 1);
-  if (member === undefined || member.verdict === 'fail') return [];
-  return phases
-    .filter((phase) => phase.beside.length > 1 && phase.verdict === 'fail')
-    .flatMap((phase) => phase.beside.slice(1));
-}
-
-function viewOf(phases: readonly Phase[], { verdict }: Probe): RecipeView {
-  const table: RecipeTable = {
-    title: 'During other work on the disk',
-    columns: ['Other work', 'WAL p50', 'WAL p99', 'p99 interval', 'Backend p99', 'Verdict'],
-    rows: phases.map(({ name, walFsyncMs, p99IntervalMs, backendCommitMs, verdict: phaseVerdict }) => [
-      name,
-      isMeasured(walFsyncMs) ? formatMs(walFsyncMs.p50) : '–',
-      isMeasured(walFsyncMs) ? formatMs(walFsyncMs.p99) : '–',
-      p99IntervalMs === null ? 'no upper bound' : `${formatMs(p99IntervalMs[0])} – ${formatMs(p99IntervalMs[1])}`,
-      isMeasured(backendCommitMs) ? formatMs(backendCommitMs.p99) : '–',
-      phaseVerdict,
-    ]),
-  };
-  // Harmful neighbours are warnings of the probe already.
-  if (verdict === 'fail' || harmfulNeighbours(phases).length > 0) return { table };
-  const undecided = phases.filter((phase) => phase.verdict !== 'pass');
-  if (undecided.length === 0) {
-    return { table, reasons: [{ verdict: 'pass', text: 'WAL syncs were fast enough during all of this other work.' }] };
-  }
-  const text = undecided.some(({ beside }) => beside.length === 0)
-    ? 'WAL syncs may be too slow even without other work, so the effect of other work is unknown.'
-    : `WAL syncs may be too slow during this other work: ${undecided.map(({ beside }) => beside.at(-1)).join(', ')}.`;
-  return { table, reasons: [{ verdict: 'inconclusive', text }] };
 }

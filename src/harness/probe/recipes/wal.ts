@@ -3,7 +3,6 @@ import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe } from './reci
 /** etcd's write-ahead log at full speed, until the verdict is certain. */
 export const wal: Recipe = {
   name: 'wal',
-  description: 'writes like etcd: records in preallocated segments of 64 MB, with an fdatasync after each record',
   neededBytes: WAL_BYTES,
   durationS: 60,
   options: ['ratePerS', 'recordSizes'],

@@ -1,5 +1,6 @@
-import { type Plan, plannedSize } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import { plannedSize } from '../../judge/plan/chosen.ts';
+import type { Plan } from '../../results/plan.ts';
 import { countOf, formatBytes, formatCount, formatShare } from '../../results/run/index.ts';
 import { layer, limitEntry, linearTop, scaled } from './axes.ts';
 import { type Chart, COLOUR } from './draw.ts';

@@ -1,5 +1,5 @@
-import type { HistoryRow } from '../../probe/index.ts';
 import { formatMs } from '../../results/run/index.ts';
+import type { HistoryRow } from '../probe-history.ts';
 import { latencyLines, linesLegend, verticalLines, scaled } from './axes.ts';
 import type { Chart } from './draw.ts';
 

@@ -1,5 +1,5 @@
 import { type Diagnosis, type Incident, MARK_KINDS, type MarkKind } from '../../results/diagnosis/schema.ts';
-import { clockText } from '../wording/diagnosis/phrases.ts';
+import { clockText } from '../../wording/diagnosis/phrases.ts';
 import { countOf, formatMs } from '../../results/run/index.ts';
 import { type Chart, COLOUR, type ColourName, type WidthName } from './draw.ts';
 import { EVENT_MARKS, TABLE_ROWS, withMarks } from './time.ts';

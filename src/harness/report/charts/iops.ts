@@ -1,5 +1,5 @@
-import type { Plan } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import type { Plan } from '../../results/plan.ts';
 import { formatCount, formatMs } from '../../results/run/index.ts';
 import { DOTTED, horizontalLine, latencyLines, layer, limitEntry, linesLegend, logX } from './axes.ts';
 import { type Chart, COLOUR } from './draw.ts';

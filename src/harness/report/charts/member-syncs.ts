@@ -1,5 +1,5 @@
 import type { Diagnosis } from '../../results/diagnosis/schema.ts';
-import { clockText } from '../wording/diagnosis/phrases.ts';
+import { clockText } from '../../wording/diagnosis/phrases.ts';
 import { formatMs } from '../../results/run/index.ts';
 import { latencyLines, linesLegend } from './axes.ts';
 import { type Chart, SERIES } from './draw.ts';

@@ -25,7 +25,7 @@ import {
   section,
   table,
 } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
 import { ifKnown, joined } from './parts.ts';
 import { probeRemarks } from './probe-answer.ts';
 import { settingsSection, settingText } from './settings.ts';

@@ -1,8 +1,8 @@
 /** Alerts for Prometheus. On a terminal, they are a rule file and nothing else. */
-import { rulesText } from '../../diagnose/alerts.ts';
 import { countOf } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, paste } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
+import { rulesText } from '../formats/prometheus-rules.ts';
 
 export function describeAlerts({ alerts }: ResultOf<'alerts'>): Blocks {
   const text = `${countOf(alerts.length, 'alert')} for Prometheus`;

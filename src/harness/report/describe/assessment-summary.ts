@@ -1,9 +1,9 @@
 /** An assessment at a glance: one answer, the checks of the probe, a row for each load, and the settings. */
 import { isOfProbe, loadReasons, loadVerdict } from '../../judge/index.ts';
-import { assessmentDecision } from '../wording/run/result.ts';
+import { assessmentDecision } from '../../assemble/run.ts';
 import { countOf, formatMs, type Probe, type Recommendation, type Run, type Verdict } from '../../results/run/index.ts';
 import { type AnswerBlock, type CheckRow, flat, type Item, worstMarksFirst } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
 import { joined, orDash, shareOf } from './parts.ts';
 import { nextLines, probeNotes, probeRows, probeSentence, testedText } from './probe-summary.ts';
 import { conditionsText, loadName, responseLimitMs, shareOfLimit } from './run-answer.ts';

@@ -1,9 +1,10 @@
 /** A disk and several loads on it: the answer, what to do, the loads, the disk. */
 import { UsageError } from '../../../common/base/errors.ts';
-import { adviceForAll, loadReasons, loadVerdict, sharingMembers } from '../../judge/index.ts';
-import { sharedDiskText } from '../wording/disk-checks.ts';
-import { commonFindings } from '../wording/run/findings.ts';
-import { harmlessAdvice } from '../wording/run/result.ts';
+import { adviceForAll, loadReasons, loadVerdict } from '../../judge/index.ts';
+import { sharingMembers } from '../../results/run/describe.ts';
+import { sharedDiskText } from '../../wording/disk-checks.ts';
+import { commonFindings } from '../../wording/run/findings.ts';
+import { harmlessAdvice } from '../../assemble/run.ts';
 import {
   type Finding,
   formatCount,
@@ -18,7 +19,8 @@ import {
 import { answer, type Blocks, chart, folded, type Item, note, onPage, paragraph, section, table } from '../blocks.ts';
 import { fsyncChart } from '../charts/distribution.ts';
 import { probeLatencyChart } from '../charts/probe-over-time.ts';
-import type { ReportOptions, ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
+import type { ReportOptions } from '../options.ts';
 import { actionsFor, remarks } from './advice.ts';
 import { assessmentSummary } from './assessment-summary.ts';
 import { paceText } from './pace.ts';

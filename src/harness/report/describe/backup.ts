@@ -1,7 +1,8 @@
 /** Each backup with its verdict, its figures and the objects in it. */
 import { formatCount } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, table } from '../blocks.ts';
-import type { ReportOptions, ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
+import type { ReportOptions } from '../options.ts';
 import { ifKnown } from './parts.ts';
 import { sum } from '../../results/stats/index.ts';
 

@@ -1,7 +1,7 @@
 /** A local cluster that has started. */
 import { shellWord } from '../../../common/base/shell.ts';
 import { answer, type Blocks, facts, line, paste } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
 
 export function describeCluster({ members, endpoints }: ResultOf<'cluster'>): Blocks {
   return [

@@ -2,8 +2,8 @@
 import { SIDES } from '../../results/gate.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, type Cell, list, section, table } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
-import { changeText, shownMetric } from '../wording/gate.ts';
+import type { ResultOf } from '../../results/result.ts';
+import { changeText, shownMetric } from '../../wording/gate.ts';
 import { byPercentile, ifKnown, reasonList } from './parts.ts';
 
 const HEADLINE: Readonly<Record<Verdict, string>> = {

@@ -21,7 +21,8 @@ import {
 } from '../blocks.ts';
 import { incidentChart } from '../charts/incident.ts';
 import { syncChart } from '../charts/member-syncs.ts';
-import type { ReportOptions, ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
+import type { ReportOptions } from '../options.ts';
 import { joined, runAgain, whatToDo } from './parts.ts';
 
 export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }: ReportOptions): Blocks {

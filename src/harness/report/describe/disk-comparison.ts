@@ -1,7 +1,7 @@
 /** One profile on several disk models. */
 import { countOf } from '../../results/run/index.ts';
 import { answer, type Blocks, list, note, table } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
 import { LOAD_COLUMNS, loadCells } from './assessment.ts';
 import { byPercentile, runAgain } from './parts.ts';
 import { decision, diskChoice } from './plan-disks.ts';

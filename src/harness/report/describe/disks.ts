@@ -2,7 +2,8 @@
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { countOf, formatCount, formatMs, type Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, inShort, list, paragraph, section, table } from '../blocks.ts';
-import type { ReportOptions, ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
+import type { ReportOptions } from '../options.ts';
 import { ifKnown, joined } from './parts.ts';
 
 const FAST_ENOUGH: Readonly<Record<Verdict, string>> = { pass: 'yes', inconclusive: 'probably not', fail: 'no' };

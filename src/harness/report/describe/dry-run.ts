@@ -1,7 +1,7 @@
 /** What a run would send. */
 import { countOf, formatBytes, formatRate, formatSeconds } from '../../results/run/index.ts';
 import { answer, type Blocks, type Fact, facts, note, paragraph, section } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
 import { coverageText, leftOutText, paceText } from './pace.ts';
 import { joined } from './parts.ts';
 

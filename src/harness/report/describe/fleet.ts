@@ -1,6 +1,7 @@
 /** The disks of all members, or several StorageClasses: the answer, the ranking, the settings, the round trips, and each disk in full. */
-import type { Fleet, FleetHost } from '../../fleet/index.ts';
-import { judgedLatency, liveEtcdTexts } from '../../probe/index.ts';
+import { judgedLatency } from '../../judge/disk/stored.ts';
+import type { Fleet, FleetHost } from '../../results/fleet.ts';
+import { liveEtcdTexts } from '../../results/run/describe.ts';
 import { countOf, formatBytes, formatMs, type Probe, type Verdict } from '../../results/run/index.ts';
 import {
   answer,
@@ -18,7 +19,7 @@ import {
   section,
   table,
 } from '../blocks.ts';
-import type { ReportOptions } from '../result.ts';
+import type { ReportOptions } from '../options.ts';
 import { AND, OR, byPercentile, ifKnown, joined, machineFacts, machineText, percentiles, runAgain } from './parts.ts';
 import { describeProbe } from './probe.ts';
 import { probeReasons } from './probe-answer.ts';

@@ -6,7 +6,7 @@ import { metricOf } from '../../judge/gate/metrics.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import { type Blocks, chart, list, paragraph, paste, section } from '../blocks.ts';
 import { flameChart } from '../charts/flame.ts';
-import type { ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
 
 const COSTS: Readonly<Record<CostKind, { name: string; per: string; format: (value: number) => string }>> = {
   cpu: { name: 'CPU time', per: ' per request', format: formatMs },

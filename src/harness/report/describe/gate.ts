@@ -7,12 +7,30 @@ import { floored, limitOf } from '../../judge/gate/worse.ts';
 import { COVERAGE_NOTE, type GateDocument, type MetricResult, type Round } from '../../results/gate.ts';
 import { countOf, formatMs, formatNumber, formatSeconds, formatShare, holdsForText } from '../../results/run/index.ts';
 import { logRatios, ratioOf } from '../../results/stats/index.ts';
-import { answer, chart, detail, folded, inShort, line, itemOf, list, MARKS, section, table } from '../blocks.ts';
-import type { AnswerBlock, Blocks, Cell, CheckRow, Item, Mark } from '../blocks.ts';
+import {
+  answer,
+  chart,
+  detail,
+  folded,
+  inShort,
+  line,
+  itemOf,
+  list,
+  MARKS,
+  section,
+  table,
+  type AnswerBlock,
+  type Blocks,
+  type Cell,
+  type CheckRow,
+  type Item,
+  type Mark,
+} from '../blocks.ts';
 import { type Change, changesChart } from '../charts/changes.ts';
 import { memoryChart, waitsChart } from '../charts/rounds.ts';
-import type { ReportOptions, ResultOf } from '../result.ts';
-import { changeText, nextStepText, shownMetric } from '../wording/gate.ts';
+import type { ResultOf } from '../../results/result.ts';
+import { changeText, nextStepText, shownMetric } from '../../wording/gate.ts';
+import type { ReportOptions } from '../options.ts';
 import { acceptSection, whereSection } from './gate-cause.ts';
 import { ifKnown, joined, labelsOf, runAgain } from './parts.ts';
 import { snapshotTable } from './snapshot.ts';

@@ -23,7 +23,7 @@ import {
 } from '../blocks.ts';
 import { type LabelledLatency, percentileChart } from '../charts/distribution.ts';
 import { SERIES } from '../charts/draw.ts';
-import { noiseText } from '../wording/comparison.ts';
+import { noiseText } from '../../wording/comparison.ts';
 
 /** The known parts, in one line. */
 export function joined(parts: readonly (string | false | null | undefined)[], separator = ' · '): string {

@@ -1,8 +1,8 @@
 /** What fills the file of a backup or of a running etcd, who writes it, and what frees it. */
-import type { Contents } from '../../capacity/index.ts';
+import type { Contents } from '../../results/plan.ts';
 import { countOf, formatBytes, formatCount, formatSeconds } from '../../results/run/index.ts';
 import { type Blocks, type DataTable, type Fact, list, note, paragraph, section, table } from '../blocks.ts';
-import { remedyText } from '../wording/remedies.ts';
+import { remedyText } from '../../wording/remedies.ts';
 import { joined, roughly } from './parts.ts';
 
 const MOST_ROWS = 8;

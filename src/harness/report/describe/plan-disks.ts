@@ -1,8 +1,9 @@
 /** The decision of a plan: which disk to take and why, and what it costs. */
 import { throughputText } from '../../../common/disk-models/index.ts';
-import { chosenIn, type Offer, type Plan, presentIn, plannedSize, verdictOf } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import { chosenIn, presentIn, plannedSize, verdictOf } from '../../judge/plan/chosen.ts';
 import { isProbablySlow } from '../../judge/plan/index.ts';
+import type { Offer, Plan } from '../../results/plan.ts';
 import { countOf, formatBytes, formatCount, formatMs } from '../../results/run/index.ts';
 import {
   type AnswerBlock,

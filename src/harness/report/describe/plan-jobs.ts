@@ -1,6 +1,6 @@
 /** How many CI jobs at a time fit the quota, and what pruning wins. */
-import type { Plan } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import type { Plan } from '../../results/plan.ts';
 import { formatBytes, formatCount, formatSeconds, formatShare } from '../../results/run/index.ts';
 import { type Blocks, type Fact, paragraph, section, table } from '../blocks.ts';
 import { joined } from './parts.ts';

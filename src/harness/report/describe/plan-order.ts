@@ -1,7 +1,9 @@
 /** What a plan recommends for each member, and how to check the volume. */
 import { withOptions } from '../../../common/base/shell.ts';
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
-import { DRIVE_YEARS, type Plan, plannedSize } from '../../capacity/index.ts';
+import { plannedSize } from '../../judge/plan/chosen.ts';
+import { DRIVE_YEARS } from '../../judge/plan/machine.ts';
+import type { Plan } from '../../results/plan.ts';
 import { countOf, formatBytes, formatCount, formatNumber, formatRate } from '../../results/run/index.ts';
 import {
   type Blocks,

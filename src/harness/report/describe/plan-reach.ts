@@ -1,11 +1,12 @@
 /** How far a plan reaches: for which cluster and until when, what it leaves out, and where it was never tried. */
-import { chosenIn, type Plan, plannedSize } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import { chosenIn, plannedSize } from '../../judge/plan/chosen.ts';
 import { type TriedLimit, untried } from '../../judge/plan/index.ts';
+import type { Plan } from '../../results/plan.ts';
 import { countOf, formatBytes, formatCount, formatShare } from '../../results/run/index.ts';
 import type { Fact } from '../blocks.ts';
-import { worded, type Wording } from '../wording/wording.ts';
-import { headroomText } from '../wording/load.ts';
+import { worded, type Wording } from '../../wording/wording.ts';
+import { headroomText } from '../../wording/load.ts';
 import { joined, roughly } from './parts.ts';
 
 /** The nodes of a profile only stand in for a number that is not known. */

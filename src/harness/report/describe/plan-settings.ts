@@ -1,9 +1,10 @@
 /** The timeouts and the quota of a plan: in short, and as lines to paste. */
-import { type Plan, plannedSize, verdictOf } from '../../capacity/index.ts';
+import { plannedSize, verdictOf } from '../../judge/plan/chosen.ts';
+import type { Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import { type Blocks, type Fact, facts, note, paste, section } from '../blocks.ts';
-import { quotaCost, quotaReason, quotaSources } from '../wording/quota.ts';
-import { aboveDefaults, pasteText, type SettingFormat } from '../wording/settings-text.ts';
+import { quotaCost, quotaReason, quotaSources } from '../../wording/quota.ts';
+import { aboveDefaults, pasteText, type SettingFormat } from '../settings-text.ts';
 import { joined } from './parts.ts';
 import { failoverNote, forDistributions } from './settings-lines.ts';
 

@@ -1,7 +1,8 @@
 /** The volume of a plan: whether to keep the user's own, the one order, and what more money buys. */
 import { productOf, throughputText } from '../../../common/disk-models/index.ts';
-import { chosenIn, type Offer, type Plan, presentIn, plannedSize } from '../../capacity/index.ts';
+import { chosenIn, presentIn, plannedSize } from '../../judge/plan/chosen.ts';
 import { isProbablySlow, MARGIN, SYNC_MS, UNLIMITED_MS } from '../../judge/plan/index.ts';
+import type { Offer, Plan } from '../../results/plan.ts';
 import { countOf, formatBytes, formatCount, formatMs, type Resources } from '../../results/run/index.ts';
 import { type Blocks, chart, type DataTable, paragraph, section, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';

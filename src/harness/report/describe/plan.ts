@@ -1,7 +1,9 @@
 /** A capacity plan, from which a platform engineer can order disks and memory. */
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
-import { type Estimate, GUIDE_SOURCE, type Plan, plannedSize } from '../../capacity/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
+import { plannedSize } from '../../judge/plan/chosen.ts';
+import { GUIDE_SOURCE } from '../../judge/plan/machine.ts';
+import type { Estimate, Plan } from '../../results/plan.ts';
 import {
   clusterText,
   countOf,
@@ -32,7 +34,8 @@ import {
   table,
 } from '../blocks.ts';
 import { growthChart, monthsChart } from '../charts/growth.ts';
-import type { ReportOptions, ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
+import type { ReportOptions } from '../options.ts';
 import { paceText } from './pace.ts';
 import { joined, reasonList, roughly } from './parts.ts';
 import { contentsFacts, contentsInFull } from './plan-contents.ts';

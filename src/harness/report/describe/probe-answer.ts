@@ -1,9 +1,8 @@
 /** The verdict of a disk probe and its reasons, in words. */
-import { capitalized } from '../../results/run/index.ts';
-import { checksOf, DEFAULT_THRESHOLDS, warningRole } from '../../judge/index.ts';
-import { checkNames } from '../wording/disk-checks.ts';
-import { judgedLatency, judgedName, liveEtcdTexts, recipeView } from '../../probe/index.ts';
+import { judgedLatency } from '../../judge/disk/stored.ts';
+import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
+  capitalized,
   countOf,
   formatMs,
   formatNumber,
@@ -13,9 +12,12 @@ import {
   holdsForText,
   type Probe,
 } from '../../results/run/index.ts';
+import { checksOf, DEFAULT_THRESHOLDS, warningRole } from '../../judge/index.ts';
+import { checkNames } from '../../wording/disk-checks.ts';
 import type { Item } from '../blocks.ts';
 import { ifKnown, joined, labelsOf, orDash } from './parts.ts';
 import { capacityParts } from './probe-capacity.ts';
+import { judgedName, recipeView } from './probe-recipes.ts';
 
 /** The budget of a probe. Probes that do not store one were judged by the budget of etcd. */
 export function budgetOf({ budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value }: Probe): number {

@@ -1,5 +1,5 @@
 /** The measurements behind the verdict of a probe. The chart or table of its recipe comes first. */
-import { fioText, judgedLatency, judgedName, recipeView } from '../../probe/index.ts';
+import { judgedLatency } from '../../judge/disk/stored.ts';
 import {
   formatBytes,
   formatCount,
@@ -18,6 +18,7 @@ import { neighbourChart } from '../charts/neighbours.ts';
 import { probeLatencyChart, probeRateChart } from '../charts/probe-over-time.ts';
 import { byPercentile, ifKnown, joined, percentiles } from './parts.ts';
 import { budgetOf, intervalText } from './probe-answer.ts';
+import { judgedName, recipeView, fioText } from './probe-recipes.ts';
 
 export function probeEvidence(probe: Probe): Blocks {
   const budgetMs = budgetOf(probe);

@@ -1,9 +1,7 @@
 /** A probe at a glance: the answer, one row for each check, and the next step. */
-import { capitalized } from '../../results/run/index.ts';
-import { CHECKS, checksOf } from '../../judge/index.ts';
-import { checkNames, whyItWarns } from '../wording/disk-checks.ts';
-import { liveEtcdTexts, recipeView } from '../../probe/index.ts';
+import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
+  capitalized,
   besideLimit,
   type Check,
   clusterText,
@@ -14,9 +12,12 @@ import {
   type Probe,
   type Verdict,
 } from '../../results/run/index.ts';
+import { CHECKS, checksOf } from '../../judge/index.ts';
+import { checkNames, whyItWarns } from '../../wording/disk-checks.ts';
 import { type AnswerBlock, type CheckRow, type Item, type Mark, MARKS, worstMarksFirst } from '../blocks.ts';
 import { joined, shareOfCheck } from './parts.ts';
 import { isFioTest, isRemark, neighbourText, p99Name } from './probe-answer.ts';
+import { recipeView } from './probe-recipes.ts';
 
 export function probeSummary(
   probe: Probe,

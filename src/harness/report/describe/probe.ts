@@ -1,31 +1,27 @@
 /** One disk probe, and the history of its disk. */
-import { probeTimeouts } from '../wording/settings.ts';
-import { findRecipe, fioText, historyKey, recipeView, volumeHistory } from '../../probe/index.ts';
+import { probeTimeouts } from '../../assemble/advice.ts';
 import { formatCount, formatInstant, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { answer, type Blocks, chart, detail, inShort, line, list, note, paragraph, section, table } from '../blocks.ts';
 import { historyChart } from '../charts/history.ts';
-import type { ReportOptions, ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
+import type { ReportOptions } from '../options.ts';
+import { historyKey, volumeHistory } from '../probe-history.ts';
 import { ifKnown, joined, machineText, runAgain } from './parts.ts';
 import { budgetOf, probeReasons, probeRemarks, probeVerdictLine } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
+import { recipeView, fioText, recipeText } from './probe-recipes.ts';
 import { probeSummary } from './probe-summary.ts';
 import { settingsSection } from './settings.ts';
 
 export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, details }: ReportOptions = {}): Blocks {
   const { path, volume, partial, startedAt, environment, history = [] } = probe;
   const { table: ofRecipe, reasons = [] } = recipeView(probe);
-  const recipe = findRecipe(probe.recipe ?? 'wal');
   const about = joined([machineText(environment), path, volume.device, volume.filesystem, volume.class]);
   const head = { subject: 'Disk probe', ...probeSummary(probe), partial };
   const isShort = brief === true || summary === true;
   const inFull = (blocks: Blocks): Blocks => (isShort ? detail(blocks) : blocks);
-  const why = section(
-    'Why',
-    paragraph(recipe && `Recipe ${recipe.name}: ${recipe.description}.`),
-    list(probeReasons(probe)),
-    note(probeRemarks(probe)),
-  );
+  const why = section('Why', paragraph(recipeText(probe)), list(probeReasons(probe)), note(probeRemarks(probe)));
   return [
     detail(answer({ ...head, about, startedAt })),
     // Scripts read this line.

@@ -1,8 +1,8 @@
 /** Several disks, the best first. Of several probes of one disk, the newest is shown and the others are its history. */
 import { UsageError } from '../../../common/base/errors.ts';
+import { probeTimeouts } from '../../assemble/advice.ts';
+import { judgedLatency } from '../../judge/disk/stored.ts';
 import { longestProbedMs } from '../../judge/index.ts';
-import { probeTimeouts } from '../wording/settings.ts';
-import { historyKey, judgedLatency } from '../../probe/index.ts';
 import { formatBytes, formatCount, formatMs, type Probe, worstVerdict } from '../../results/run/index.ts';
 import {
   answer,
@@ -15,7 +15,9 @@ import {
   section,
   table,
 } from '../blocks.ts';
-import type { ReportOptions, ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
+import type { ReportOptions } from '../options.ts';
+import { historyKey } from '../probe-history.ts';
 import { byPercentile, ifKnown, joined, orDash } from './parts.ts';
 import { probeHeadline } from './probe-answer.ts';
 import { decidingText, testedText } from './probe-summary.ts';

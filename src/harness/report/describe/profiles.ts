@@ -1,7 +1,7 @@
 /** The list of workload profiles, one profile, and its check. */
 import { countOf, formatSeconds } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, inShort, line, list, paste, table } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
 import { joined } from './parts.ts';
 
 export function describeProfiles({ profiles }: ResultOf<'profiles'>): Blocks {

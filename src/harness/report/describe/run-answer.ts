@@ -1,7 +1,7 @@
 /** The verdict of a run in words. */
 import { isMiss, loadReasons, loadVerdict } from '../../judge/index.ts';
-import { headroomSentence } from '../wording/load.ts';
-import { NOTHING_MEASURED, withNext } from '../wording/run/reasons.ts';
+import { headroomSentence } from '../../wording/load.ts';
+import { NOTHING_MEASURED, withNext } from '../../wording/run/reasons.ts';
 import { clusterText, figureAt, formatBytes, formatMs, formatSeconds, percentileOf } from '../../results/run/index.ts';
 import type { Reason, Run, RunCause } from '../../results/run/index.ts';
 import { type CheckRow, type Item, MARKS } from '../blocks.ts';

@@ -1,8 +1,8 @@
 /** One run: the verdict, what to do, why, and the measurements behind it. */
 import { isAside } from '../../judge/index.ts';
 import { fellBehind } from '../../judge/run/schedule.ts';
-import { causeText } from '../wording/run/findings.ts';
-import { harmlessAdvice } from '../wording/run/result.ts';
+import { causeText } from '../../wording/run/findings.ts';
+import { harmlessAdvice } from '../../assemble/run.ts';
 import {
   clauseOf,
   countOf,
@@ -33,7 +33,7 @@ import {
   worstMarksFirst,
 } from '../blocks.ts';
 import { timeSpentChart } from '../charts/time-spent.ts';
-import type { ReportOptions } from '../result.ts';
+import type { ReportOptions } from '../options.ts';
 import { findingCard, remarks, settingChanges } from './advice.ts';
 import { coverageText, leftOutText, paceText } from './pace.ts';
 import { ifKnown, joined, machineText, orDash, runAgain, speedText } from './parts.ts';

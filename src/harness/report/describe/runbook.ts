@@ -1,8 +1,8 @@
 /** The list of runbooks, and one of them. On a terminal, a runbook is a script and nothing else. */
 import { countOf } from '../../results/run/index.ts';
-import { runbookText } from '../../runbook/runbooks.ts';
+import { runbookText } from '../../results/runbook.ts';
 import { answer, type Blocks, detail, facts, line, paste } from '../blocks.ts';
-import type { ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
 
 export function describeRunbooks({ runbooks }: ResultOf<'runbooks'>): Blocks {
   return [

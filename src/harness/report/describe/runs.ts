@@ -12,7 +12,8 @@ import {
 } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, folded, inShort, list, note, onPage, section, table } from '../blocks.ts';
 import { SERIES } from '../charts/draw.ts';
-import type { ReportOptions, ResultOf } from '../result.ts';
+import type { ResultOf } from '../../results/result.ts';
+import type { ReportOptions } from '../options.ts';
 import { describeHistory } from './history.ts';
 import { byPercentile, joined, labelsOf } from './parts.ts';
 import { runHeadline } from './run-answer.ts';

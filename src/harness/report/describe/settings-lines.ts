@@ -1,13 +1,7 @@
 /** The lines that set heartbeat, election timeout and quota, for each way to install etcd. */
 import { type Blocks, detail, folded, note, onPage, paragraph, paste, section } from '../blocks.ts';
-import { leaderLossText } from '../wording/settings.ts';
-import {
-  aboveDefaults,
-  type Advised,
-  pastedElectionMs,
-  pasteText,
-  type SettingFormat,
-} from '../wording/settings-text.ts';
+import { leaderLossText } from '../../wording/settings.ts';
+import { aboveDefaults, type Advised, pastedElectionMs, pasteText, type SettingFormat } from '../settings-text.ts';
 
 export interface PastedCase {
   /** The network that it is for, if the round trip is unknown. */

@@ -16,8 +16,8 @@ import {
   section,
   table,
 } from '../blocks.ts';
-import { failoverText } from '../wording/settings.ts';
-import { isTimeout, isTooSmall } from '../wording/settings-text.ts';
+import { failoverText } from '../../wording/settings.ts';
+import { isTimeout, isTooSmall } from '../settings-text.ts';
 import { ifKnown, joined } from './parts.ts';
 import { linesToPaste, type PastedCase } from './settings-lines.ts';
 

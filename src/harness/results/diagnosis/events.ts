@@ -99,6 +99,19 @@ export interface Wait {
   readonly line: number;
 }
 
+/** `closed-itself`: a stop without a signal. */
+export type Detail =
+  | 'timeout'
+  | 'expired-certificate'
+  | 'tls'
+  | 'open-files'
+  | 'other-cluster'
+  | 'members-differ'
+  | 'wal'
+  | 'disk-full'
+  | 'from-systemd'
+  | 'closed-itself';
+
 export interface Happening {
   readonly kind: EventKind;
   /** How long it took. For a heartbeat: how late it was. */
@@ -113,7 +126,10 @@ export interface Happening {
   readonly wait?: Wait | undefined;
   /** Of a warning: k3s could not reach its etcd, which is normal during a start. */
   readonly isUnreached?: boolean;
-  /** The error, the request or the message, in etcd's words. */
+  readonly details?: readonly Detail[];
+  /** systemd's counter. */
+  readonly restarts?: number;
+  /** The error, the request or the message, in etcd's words. It is only quoted: no rule reads it. */
   readonly text?: string | undefined;
 }
 
@@ -153,4 +169,8 @@ export function groupedBy(events: readonly MemberEvent[], keyOf: (event: MemberE
     groups.get(key)!.push(event);
   }
   return [...groups.values()].sort((a, b) => totalOf(b) - totalOf(a));
+}
+
+export function hasDetail(event: Happening | undefined, detail: Detail): boolean {
+  return event?.details?.includes(detail) ?? false;
 }

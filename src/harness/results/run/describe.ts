@@ -1,7 +1,9 @@
 /** The target and the time of a Run in words. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
-import { countOf, formatMs } from './figures.ts';
-import type { Run } from './run.ts';
+import { countOf, formatMs, formatNumber } from './figures.ts';
+import { isMeasured } from './latency.ts';
+import type { Probe } from './probe.ts';
+import type { Run, MeasuredRun } from './run.ts';
 
 /** Names the target, and other machines that sent the load. The bundled cluster must never be mistaken for etcd. */
 export function targetText(run: Run): string {
@@ -31,4 +33,31 @@ export function formatInstant(iso: string): string {
   if (Number.isNaN(ms)) return iso;
   const day = new Intl.DateTimeFormat('en-GB', { dateStyle: 'long', timeZone: 'UTC' }).format(ms);
   return `${day}, ${instantText(ms).slice(11, 19)} UTC`;
+}
+
+/** What a running etcd means for the probe, as clauses. */
+export function liveEtcdTexts({ liveEtcd }: Pick<Probe, 'liveEtcd'>): string[] {
+  if (liveEtcd === undefined) return [];
+  const { pid, evidence, pacedToPerS, walFsyncMs, unreadable } = liveEtcd;
+  const who = pid === undefined ? evidence : `an etcd runs here (pid ${pid})`;
+  const own = isMeasured(walFsyncMs)
+    ? ownLatencyText(walFsyncMs.count, walFsyncMs.p99)
+    : unreadable && `its own fsync latency is unknown (${unreadable})`;
+  return [
+    pacedToPerS === undefined ? who : `paced to ${formatNumber(pacedToPerS)} syncs/s because ${who}`,
+    ...(own === undefined ? [] : [own]),
+  ];
+}
+
+/** With fewer samples, the p99 is just the slowest sync. */
+const LEAST_SAMPLES_FOR_P99 = 100;
+
+function ownLatencyText(count: number, p99Ms: number): string {
+  if (count < LEAST_SAMPLES_FOR_P99) return `it has made only ${countOf(count, 'sync')} since its start`;
+  return `its own fsync p99 since its start is ${formatMs(p99Ms)} (${countOf(count, 'sample')})`;
+}
+
+/** Undefined if each member had a disk, or a model of one, to itself. */
+export function sharingMembers({ target }: MeasuredRun): number | undefined {
+  return target.colocated === true && target.members > 1 && target.diskModel === undefined ? target.members : undefined;
 }

@@ -1,7 +1,9 @@
 export function sum(values: readonly number[]): number;
 export function sum<Item>(items: readonly Item[], of: (item: Item, index: number) => number): number;
 export function sum<Item>(items: readonly Item[], of: (item: Item, index: number) => number = Number): number {
-  return items.reduce((total, item, index) => total + of(item, index), 0);
+  let total = 0;
+  for (let index = 0; index < items.length; index++) total += of(items[index]!, index);
+  return total;
 }
 
 /** Undefined if a part is unknown, or if there is none. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { isMiss, timeSpent } from '../../../../src/harness/judge/index.ts';
-import { runResult } from '../../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { exactly } from '../loaded.ts';
 import { recorded, RECORDED, withMetrics, without } from './recorded-runs.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { fioResults } from '../../../../src/harness/assemble/fio.ts';
 import type { FioJob } from '../../../../src/harness/judge/disk/fio.ts';
-import { fioResults } from '../../../../src/harness/report/wording/fio.ts';
 
 interface Changes {
   readonly samples?: number | undefined;

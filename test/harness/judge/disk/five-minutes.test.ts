@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Reading } from '../../../../src/harness/cluster/metrics/readings.ts';
 import { memberChecks } from '../../../../src/harness/judge/run/disks.ts';
-import { runResult } from '../../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { addBuckets, type Buckets } from '../../../../src/harness/results/run/buckets.ts';
 import { parseRun, serializeRun } from '../../../../src/harness/results/run/index.ts';
 import { serverStats } from '../../../../src/harness/runner/metrics/changes.ts';

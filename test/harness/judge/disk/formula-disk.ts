@@ -5,10 +5,11 @@ import { join } from 'node:path';
 import { seededRandom } from '../../../../src/common/base/random.ts';
 import { realClock } from '../../../../src/common/platform/clock.ts';
 import { nodeDisk } from '../../../../src/common/platform/node-disk.ts';
-import { type ProbeOptions, runProbe } from '../../../../src/harness/probe/index.ts';
+import type { ProbeOptions } from '../../../../src/harness/probe/index.ts';
 import type { TimedSample } from '../../../../src/harness/probe/load/load.ts';
 import type { WorkerRunner } from '../../../../src/harness/probe/load/worker-runner.ts';
 import type { Probe } from '../../../../src/harness/results/run/index.ts';
+import { runProbe } from '../../../../src/harness/tasks/run-probe.ts';
 import { recordedTree } from '../../../support/recorded-tree.ts';
 import { simulatedRunner } from '../../probe/support/simulated-runner.ts';
 

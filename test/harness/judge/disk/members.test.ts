@@ -5,8 +5,8 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { assessmentDecision, runResult } from '../../../../src/harness/report/wording/run/result.ts';
-import { pasteText } from '../../../../src/harness/report/wording/settings-text.ts';
+import { assessmentDecision, runResult } from '../../../../src/harness/assemble/run.ts';
+import { pasteText } from '../../../../src/harness/report/settings-text.ts';
 import { memberChecks, overloadsSharedDisk } from '../../../../src/harness/judge/run/disks.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../../support/run-builder.ts';

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
+import { probeResult } from '../../../../src/harness/assemble/probe.ts';
 import type { RecordedTree } from '../../../../src/harness/host/tree.ts';
 import { volumeFacts } from '../../../../src/harness/host/volume.ts';
 import { type Observations } from '../../../../src/harness/judge/disk/warnings.ts';
 import type { MeasuredProbe } from '../../../../src/harness/judge/index.ts';
-import { probeResult } from '../../../../src/harness/report/wording/probe.ts';
 import type { Probe } from '../../../../src/harness/results/run/index.ts';
 import { buildProbe } from '../../../support/run-builder.ts';
 import { recordedTree } from '../../../support/recorded-tree.ts';

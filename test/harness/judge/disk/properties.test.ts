@@ -1,7 +1,7 @@
 /** What must hold for every disk. The faults are small, so that the verdicts lie on both sides of each limit. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { runResult } from '../../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { renderJUnit } from '../../../../src/harness/report/junit.ts';
 import { render } from '../../../../src/harness/report/index.ts';
 import { type Probe, VERDICTS } from '../../../../src/harness/results/run/index.ts';

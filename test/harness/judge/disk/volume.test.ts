@@ -1,7 +1,7 @@
 /** A volume that can lose acknowledged writes, or that lacks what a plan needs, fails however fast its syncs are. */
 import { describe, expect, it } from 'vitest';
 import { objection } from '../../../../src/harness/judge/disk/stored.ts';
-import { runResult } from '../../../../src/harness/report/wording/run/result.ts';
+import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { judgeDisk } from '../../../../src/harness/judge/disk/checks.ts';
 import type { Observations } from '../../../../src/harness/judge/disk/warnings.ts';
 import { buildRun } from '../../../support/run-builder.ts';

@@ -6,9 +6,9 @@ import { realClock } from '../../../../src/common/platform/clock.ts';
 import { startTarget } from '../../../../src/harness/cluster/index.ts';
 import { environmentOf } from '../../../../src/harness/host/environment.ts';
 import { loadProfile } from '../../../../src/harness/profiles/load.ts';
-import { measureRun } from '../../../../src/harness/runner/index.ts';
 import { loadRun } from '../../../../src/harness/store/read-result.ts';
 import { partialRunWriter, writeRunDirectory } from '../../../../src/harness/store/run-directory.ts';
+import { measureRun } from '../../../../src/harness/tasks/measure-run.ts';
 
 it('stores a run after its first minute, and removes that when the whole is stored', async () => {
   const root = mkdtempSync(join(tmpdir(), 'partial-run-'));

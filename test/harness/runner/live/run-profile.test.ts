@@ -6,7 +6,7 @@ import { UsageError } from '../../../../src/common/base/errors.ts';
 import { loadProfile, warmUp, type RunParts, type RunProfileOptions } from '../../../../src/harness/runner/index.ts';
 import { Generators } from '../../../../src/harness/runner/generators.ts';
 import { environmentOf } from '../../../../src/harness/host/environment.ts';
-import { runTrial } from '../../../../src/harness/runner/knee.ts';
+import { runTrial } from '../../../../src/harness/tasks/knee.ts';
 import { runProfile } from '../../../../src/harness/runner/run-profile.ts';
 import { compactHistory } from '../../../../src/harness/runner/safety.ts';
 import { connectControl, type ControlClient } from '../../../../src/harness/cluster/control/index.ts';

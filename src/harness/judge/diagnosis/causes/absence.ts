@@ -1,8 +1,15 @@
 /** A member that is gone, was gone, or was restarted. */
+import {
+  hasDetail,
+  groupedBy,
+  longestOf,
+  ofKind,
+  totalOf,
+  type MemberEvent,
+} from '../../../results/diagnosis/events.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { sum } from '../../../results/stats/index.ts';
 import { isWatched, nameOfId, type Case, type Found, type Observed } from '../case.ts';
-import { groupedBy, longestOf, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { systemdRestarts } from '../stops.ts';
 
@@ -101,7 +108,7 @@ export function endedMember({ events: all }: Case): AbsenceCause | undefined {
   const crashes = ofKind(events, 'crash');
   // systemd only tells the signal.
   const end =
-    crashes.findLast(({ text }) => !text?.includes('.service: ')) ??
+    crashes.findLast((crash) => !hasDetail(crash, 'from-systemd')) ??
     crashes.at(-1) ??
     ofKind(events, 'exit', 'unit-restart').at(-1);
   if (end !== undefined) {

@@ -11,6 +11,7 @@ import {
   type FoundInCluster,
   type Observed,
 } from '../case.ts';
+import { stallTimeouts } from '../stall-timeouts.ts';
 import { PAUSE_MS } from './absence.ts';
 import { longestMs, quantileMs, quantileOverMs } from '../../../results/run/buckets.ts';
 import { loggedSyncs, memberDisks, wasDisturbed, type MemberDisk } from '../member-disk.ts';
@@ -23,6 +24,8 @@ interface SlowDisk {
   readonly isPast: boolean;
   readonly changesAfterStalls: number;
   readonly neighbour: Neighbour | undefined;
+  /** The election timeout that outlasts its stalls, if the present one does not. A run has its own advice on settings. */
+  readonly stopgapMs?: number | undefined;
   /** Something else held its member up. */
   readonly doubt?: 'consequence';
 }
@@ -52,6 +55,7 @@ export function slowDisk(context: Case): DiskCause | undefined {
     neighbour,
     isPast: logged.length > 0 || answered.every(({ source }) => source !== undefined),
     changesAfterStalls: changesAfter(stallTimes, context),
+    stopgapMs: context.miss ? undefined : stallTimeouts(context)?.electionMs,
   };
 }
 

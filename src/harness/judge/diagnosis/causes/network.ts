@@ -1,9 +1,17 @@
 /** A slow network between the members. */
+import { hasDetail, groupedBy, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import type { Thresholds } from '../../thresholds.ts';
-import { isWatched, median, nameOfId, quantile, QUICKEST_SHARE } from '../case.ts';
-import type { Case, Found, Observed } from '../case.ts';
+import {
+  isWatched,
+  median,
+  nameOfId,
+  quantile,
+  QUICKEST_SHARE,
+  type Case,
+  type Found,
+  type Observed,
+} from '../case.ts';
 import { addBuckets, longestMs, quantileOverMs } from '../../../results/run/buckets.ts';
-import { groupedBy, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
 import { syncsQuickly } from './disk.ts';
@@ -115,7 +123,7 @@ export function unreachablePeer({ events, timeline }: Case): NetworkCause | unde
     events: byPeer.map(([one]) => one!),
   };
   if (first.kind !== 'peer-rejected') return { ...found, id: 'unreachable-peer' };
-  return { ...found, id: 'rejected-peer', remedy: /cluster ID/.test(first.text ?? '') ? 'cluster-id' : 'certificates' };
+  return { ...found, id: 'rejected-peer', remedy: hasDetail(first, 'other-cluster') ? 'cluster-id' : 'certificates' };
 }
 
 /** Whether the member itself does its work quickly. Otherwise it answers others late on every network. */

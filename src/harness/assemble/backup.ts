@@ -1,0 +1,19 @@
+/** Makes the stored result of `backup check` from what was found in the files. */
+import { type BackupEvidence, judgeBackup } from '../judge/index.ts';
+import type { BackupDocument } from '../results/documents.ts';
+import { worstVerdict } from '../results/run/index.ts';
+import { wordedBackup } from '../wording/backup.ts';
+
+/** A backup fails if it has fewer keys than `minShare` of the largest other one. */
+export function backupResult(all: Record<'previous' | 'beside', BackupEvidence[]>, minShare: number): BackupDocument {
+  const files = all.beside.map((one) => ({
+    file: one.file,
+    ...wordedBackup(judgeBackup(one, all, minShare)),
+    ...one.figures,
+    ...(one.restored && { restoreS: one.restored.restoreS }),
+  }));
+  const { file: _file, ...last } = files.at(-1)!;
+  const verdict = worstVerdict(files.map((one) => one.verdict));
+  const { text } = files.findLast((one) => one.verdict === verdict)!;
+  return { schemaVersion: 1, kind: 'backup', ...last, verdict, text, files };
+}

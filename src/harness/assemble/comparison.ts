@@ -1,0 +1,53 @@
+/** Makes the stored comparison of runs from what was judged. */
+import type { ComparedRuns, PairNote, PairReason } from '../judge/gate/compare.ts';
+import type { NightNote, NightReason } from '../judge/gate/newest.ts';
+import { comparedFigures } from '../judge/gate/run-figures.ts';
+import type { Comparison, Reason } from '../results/gate.ts';
+import { combineLatencies } from '../results/histogram.ts';
+import { countOf } from '../results/run/figures.ts';
+import { formatInstant, type Latency, type Run } from '../results/run/index.ts';
+import { median } from '../results/stats/index.ts';
+import { type AnyReason, type AnyNote, runText, WORDS } from '../wording/comparison.ts';
+import { worded } from '../wording/wording.ts';
+
+export function pairComparison(compared: ComparedRuns<PairReason, PairNote>): Comparison {
+  const { notes, ...document } = comparison(compared, runText(compared.baselines[0]!));
+  const rates = compared.reasons.find((reason) => reason.id === 'error-rates');
+  const errorRates = rates && { errorRates: { falseAlarms: rates.falseAlarms, missed: rates.missed } };
+  return { ...document, ...(compared.notes.length > 0 && { notes }), ...errorRates };
+}
+
+export function historyComparison(compared: ComparedRuns<NightReason, NightNote>): Comparison {
+  const { baselines } = compared;
+  const since = baselines[0] === undefined ? '' : ` since ${formatInstant(baselines[0].startedAt)}`;
+  return comparison(compared, `${countOf(baselines.length, 'earlier run')}${since}`);
+}
+
+function comparison(compared: ComparedRuns<AnyReason, AnyNote>, baseline: string): Comparison {
+  const { verdict, baselines, candidates, reasons, notes } = compared;
+  return {
+    schemaVersion: 1,
+    kind: 'comparison',
+    verdict,
+    baseline,
+    candidate: runText(candidates[0]!),
+    figures: comparedFigures(baselines, candidates),
+    responseMs: { baseline: responseOf(baselines), candidate: responseOf(candidates) },
+    reasons: reasons.map((one) => ({
+      verdict: one.verdict,
+      text: worded(WORDS, one, undefined),
+      ...judgedChange(one),
+    })),
+    notes: notes.map((note) => worded(WORDS, note, undefined)),
+  };
+}
+
+function responseOf(runs: readonly Run[]): Latency {
+  return combineLatencies(runs.map(({ total }) => total.responseMs).filter(({ hdr }) => hdr !== null));
+}
+
+function judgedChange(reason: AnyReason): Pick<Reason, 'change'> {
+  if (reason.id === 'ratio') return { change: { name: reason.metric.name, ratio: reason.ratio } };
+  if (reason.id !== 'spread' || reason.doubt !== undefined) return {};
+  return { change: { name: reason.metric.name, ratio: reason.measured / median(reason.metric.earlier) } };
+}

@@ -1,0 +1,96 @@
+/** Puts a diagnosis together from the timelines of its sources. */
+import { definedOf } from '../../common/base/defined.ts';
+import { instantMs } from '../../common/base/instant.ts';
+import { caseOf, isWatched, type Case } from '../judge/diagnosis/case.ts';
+import { findCauses, verdictOf, type Explanation, wasItTheDisk } from '../judge/diagnosis/cause.ts';
+import { checkCluster } from '../judge/diagnosis/checks.ts';
+import { incidentOf } from '../judge/diagnosis/incident.ts';
+import { mergeTimelines } from '../judge/diagnosis/merge.ts';
+import { summarizeLogs, summarizeMember, summarizeSeries } from '../judge/diagnosis/summary.ts';
+import { DEFAULT_THRESHOLDS, type Thresholds } from '../judge/thresholds.ts';
+import { longestOf, ofKind, totalOf, TROUBLES, type TroubleKind } from '../results/diagnosis/events.ts';
+import type { ClusterFacts } from '../results/diagnosis/facts.ts';
+import type { Answer, Diagnosis } from '../results/diagnosis/schema.ts';
+import type { Timeline } from '../results/diagnosis/timeline.ts';
+import { countOf, formatMs } from '../results/run/index.ts';
+import { explain } from '../wording/diagnosis/answer.ts';
+import { wordCheck } from '../wording/diagnosis/checks.ts';
+import { atText, dayAndTime } from '../wording/diagnosis/phrases.ts';
+
+type About = Pick<Diagnosis, 'partial' | 'command' | 'environment'>;
+
+/** `parts` has the timeline of each source. */
+export function diagnose(parts: readonly Timeline[], facts: ClusterFacts, about: About, limits: Thresholds): Diagnosis {
+  const timeline = mergeTimelines(parts);
+  const context = caseOf(timeline, limits);
+  const { startedAt, durationS } = parts.find(({ members }) => members.some(isWatched)) ?? timeline;
+  const logs = parts.find(({ logLines }) => logLines !== undefined);
+  const found = findCauses(context);
+  const answer = wordAnswer(found, context);
+  const told = found[0].id === 'gap' ? found[0].gap.text : undefined;
+  const unseen = (timeline.gaps ?? []).flatMap(({ text }) => (text === told ? [] : `Not seen: ${text}`));
+  return {
+    schemaVersion: 1,
+    kind: 'diagnosis',
+    verdict: verdictOf(answer.cause),
+    ...answer,
+    evidence: [...answer.evidence, ...changeTimes(context), ...troublesByMember(context), ...unseen],
+    checks: checkCluster(context, facts).map((check) => wordCheck(check, context)),
+    members: timeline.members,
+    memberFigures: context.members.map((member) => summarizeMember(member, timeline)),
+    series: summarizeSeries(context, (instantMs(startedAt) - instantMs(timeline.startedAt)) / 1_000),
+    ...definedOf({
+      incident: incidentOf(context),
+      sources: timeline.sources,
+      log: logs && summarizeLogs(logs, context),
+    }),
+    startedAt,
+    durationS,
+    ...about,
+  };
+}
+
+/** Only the answer, for a watch without end. */
+export function findCause(timeline: Timeline, limits: Thresholds = DEFAULT_THRESHOLDS): Answer {
+  const context = caseOf(timeline, limits);
+  return wordAnswer(findCauses(context), context);
+}
+
+const SHOWN_CHANGES = 6;
+
+function changeTimes({ changes, timeline }: Case): string[] {
+  if (changes.length === 0 || timeline.isUndated === true) return [];
+  const shown = changes.slice(0, SHOWN_CHANGES).map((t) => dayAndTime(timeline.startedAt, t));
+  const times = shown.map(([day, time], i) => (shown[i - 1]?.[0] === day ? time : `${day} ${time}`));
+  const more = changes.length > shown.length ? `, and last${atText(timeline, changes.at(-1))}` : '';
+  return [`The leader changed at ${times.join(', ')} UTC${more}.`];
+}
+
+function troublesByMember({ members, timeline }: Case): string[] {
+  return members.flatMap(({ info, events }) => {
+    const counts = (Object.keys(TROUBLES) as TroubleKind[]).flatMap((kind) => {
+      const found = ofKind(events, kind);
+      const ms = longestOf(found)?.ms;
+      return found.length === 0
+        ? []
+        : `${countOf(totalOf(found), TROUBLES[kind])}${ms ? ` (up to ${formatMs(ms)})` : ''}`;
+    });
+    const first = events.find(({ kind }) => kind in TROUBLES);
+    return first === undefined ? [] : `${info.name}${atText(timeline, first.t, 'from')}: ${counts.join(', ')}.`;
+  });
+}
+
+export function wordAnswer(found: readonly [Explanation, ...Explanation[]], context: Case): Answer {
+  const [first, ...others] = [explain(found[0], context), ...found.slice(1).map((one) => explain(one, context))];
+  const isDisk = wasItTheDisk(found, context);
+  const opening = isDisk === undefined ? 'The cause: ' : isDisk ? 'Yes, ' : 'Not the disk: ';
+  const named = [first, ...others].filter(({ cause }) => cause !== 'none' && cause !== 'unknown');
+  return {
+    cause: first.cause,
+    ...definedOf({ member: first.member }),
+    text: first.isClause ? opening + first.text : first.text,
+    evidence: [...first.evidence, ...others.map(({ text }) => `Also: ${text}`)],
+    steps: [...new Set([...first.steps, ...others.flatMap(({ steps }) => steps.slice(0, 1))])],
+    causes: named.map(({ cause, member, text }) => ({ cause, ...definedOf({ member }), text })),
+  };
+}

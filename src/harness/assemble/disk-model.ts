@@ -1,0 +1,129 @@
+/**
+ * Makes a disk model from a probe, for `--disk-model`.
+ *
+ * The model has the latencies of the syncs alone, without waiting, because a simulated disk has its own queue. From a `ladder` it
+ * gets a table for each rate within the budget, and the highest rate that the volume reached. From a `sustained` probe it gets the
+ * burst credits, and the latencies before they ran out. The default probe adds the throughput. Its latencies were measured beside the
+ * database's commits, which a model does not simulate. Stalls come by the clock, so they are taken out of the tables.
+ */
+import { definedOf } from '../../common/base/defined.ts';
+import { OperationError } from '../../common/base/errors.ts';
+import { type DiskModel, flatLimit, type LimitModel, type QuantilePoint } from '../../common/disk-models/index.ts';
+import { objection } from '../judge/disk/stored.ts';
+import { leastSpeed, MOST_SAVED_S } from '../judge/plan/index.ts';
+import { isMeasured, type Latency, type Probe } from '../results/run/index.ts';
+import { histogramFrom } from '../results/histogram.ts';
+import { INSTANT_BYTES_PER_S } from '../../common/disk-models/model.ts';
+import { wordedCheck } from '../wording/disk-checks.ts';
+
+const LEVELS = [
+  0.001, 0.01, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.75, 0.8, 0.85, 0.9, 0.925, 0.95, 0.96, 0.97, 0.98, 0.985,
+  0.99, 0.9925, 0.995, 0.9975, 0.999, 0.9995, 0.9999,
+];
+
+/** The model gets the given name. Throws OperationError if the probe did not measure the WAL. */
+export function modelFromProbe(probe: Probe, name: string): DiskModel {
+  if (!isMeasured(probe.walFsyncMs) || probe.durationS === undefined || probe.durationS === 0) {
+    throw new OperationError(
+      `${probe.path}: a disk model needs a probe of the WAL: use --recipe member, wal, ladder or sustained`,
+    );
+  }
+  const byRate = (probe.ladder ?? []).flatMap(({ withinBudget, ratePerS, serviceMs }) =>
+    withinBudget && isMeasured(serviceMs) ? [{ ratePerS, quantiles: quantilesOf(serviceMs) }] : [],
+  );
+  const whole = probe.sustained?.burst?.walFsyncMs ?? probe.walFsyncMs;
+  const { stalls, share } = stallsOf(probe, probe.durationS);
+  const beside = probe.method?.judgedBeside === undefined ? '' : ` beside ${probe.method.judgedBeside}`;
+  const tables =
+    byRate.length > 0
+      ? byRate
+      : [{ ratePerS: probe.walFsyncMs.count / probe.durationS, quantiles: quantilesOf(whole, 1 - share) }];
+  const writesPerSync = Math.max(1, probe.deviceUse?.writesPerSync ?? 1);
+  const objection = modelObjection(probe);
+  return {
+    name,
+    title: `${probe.volume.class ?? 'volume'} under ${probe.path}, measured${beside}`,
+    asOf: probe.startedAt?.slice(0, 10) ?? 'unknown',
+    sources: [`etcdmark probe ${probe.path} --recipe ${probe.recipe ?? 'wal'}: ${probe.walFsyncMs.count} samples`],
+    confidence: 'measured',
+    writesPerSync,
+    // The latencies already include the size of the probe's records.
+    bytesPerS: INSTANT_BYTES_PER_S,
+    latency: { kind: 'measured', tables },
+    limits: [
+      ...burstLimit(probe, writesPerSync),
+      ...saturation(probe, writesPerSync),
+      ...(probe.traits?.bytesPerS ? [flatLimit('bytes', probe.traits.bytesPerS)] : []),
+    ],
+    ...(stalls && { stalls }),
+    ...(objection && { objection }),
+    volume: definedOf({
+      sizeBytes: probe.database?.roomBytes ?? probe.volume.freeBytes ?? undefined,
+      iops: probe.traits?.iops,
+      // Without the traits, the probe was cut short or spared a running etcd.
+      probedFor: probe.traits && probe.plan && leastSpeed(probe.plan, { savedS: MOST_SAVED_S }),
+    }),
+  };
+}
+
+/** More frequent ones decide the p99, so the table must have them. */
+const MOST_STALL_SHARE = 0.01;
+
+/** The longest stall and those of its order, with their share of the syncs. One that came once is taken to come once in every such time. */
+function stallsOf({ stalls, walFsyncMs }: Probe, durationS: number): Pick<DiskModel, 'stalls'> & { share: number } {
+  const { longest = [], count = 0 } = stalls ?? {};
+  const lengthMs = Math.max(...longest.map(({ durationMs }) => durationMs));
+  const major = longest.filter(({ durationMs }) => durationMs >= lengthMs / 2);
+  // The list of the longest may be cut off.
+  const seen = major.length === longest.length ? count : major.length;
+  const share = seen / walFsyncMs.count;
+  if (seen === 0 || share > MOST_STALL_SHARE) return { share: 0 };
+  const gapS = seen === 1 ? durationS : (major.at(-1)!.atS - major[0]!.atS) / (seen - 1);
+  // Stalls that came in one cluster have short gaps, but no short period.
+  return { stalls: { everyS: Math.max(gapS, durationS / (seen + 1)), lengthMs }, share };
+}
+
+function burstLimit({ sustained }: Probe, writesPerSync: number): LimitModel[] {
+  const burst = sustained?.burst;
+  if (burst === undefined || burst === null) return [];
+  const { ratePerS, baselineRatePerS, endedAtS } = burst;
+  return [
+    {
+      unit: 'writes',
+      baselinePerS: baselineRatePerS * writesPerSync,
+      burstPerS: ratePerS * writesPerSync,
+      credits: (ratePerS - baselineRatePerS) * endedAtS * writesPerSync,
+    },
+  ];
+}
+
+/** If the volume reached less than this share of a rate, it was at its limit. */
+const FULL_SHARE = 0.95;
+
+function saturation({ ladder = [] }: Probe, writesPerSync: number): LimitModel[] {
+  const full = ladder.filter(({ achievedPerS, ratePerS }) => achievedPerS > 0 && achievedPerS < FULL_SHARE * ratePerS);
+  if (full.length === 0) return [];
+  return [flatLimit('writes', Math.max(...full.map(({ achievedPerS }) => achievedPerS)) * writesPerSync)];
+}
+
+/** Of the fastest `share` of the syncs. */
+function quantilesOf(latency: Latency, share = 1): QuantilePoint[] {
+  const histogram = histogramFrom(latency);
+  // Half a sample less, so that rounding does not reach the next one.
+  const top = share === 1 ? 1 : share - 0.5 / latency.count;
+  const at = (q: number): number => Math.max(1, histogram.getValueAtPercentile(q * top * 100));
+  return [
+    { q: 0, us: Math.max(1, (latency.min ?? 0) * 1000) },
+    ...LEVELS.map((q) => ({ q, us: at(q) })),
+    { q: 1, us: share < 1 ? at(1) : Math.max(1, (latency.max ?? 0) * 1000) },
+  ];
+}
+
+function modelObjection(probe: Probe): DiskModel['objection'] {
+  const check = objection(probe);
+  if (check === undefined) return undefined;
+  const { verdict, because, text } = 'text' in check ? check : wordedCheck(check);
+  if (verdict === 'inconclusive') return { verdict, text: `its probe was inconclusive, because ${because}` };
+  const profile = probe.load?.name;
+  return { verdict: 'fail', profile, text: `as probed${profile === undefined ? '' : ` under ${profile}`}: ${text}` };
+}

@@ -1,0 +1,77 @@
+/** Makes stored probes from results of fio: one for each job with syncs. */
+import { definedOf } from '../../common/base/defined.ts';
+import { latencyOfTimes, percentileMs } from '../judge/disk/fio-times.ts';
+import { type FioJob, judgeFioJob, p99Of, type JudgedFio } from '../judge/disk/fio.ts';
+import { bandOf, USUAL_CONFIDENCE } from '../judge/disk/percentile.ts';
+import { isStall, stallLimitMs } from '../judge/disk/stalls.ts';
+import { type Probe, PROBE_SCHEMA_VERSION, formatMs, type Warning } from '../results/run/index.ts';
+import { wordedCheck } from '../wording/disk-checks.ts';
+import { obstacleText, originText } from '../wording/fio.ts';
+import { untestedText } from '../wording/probe.ts';
+
+type Budget = NonNullable<Probe['budget']>;
+
+export function fioResults(
+  all: readonly FioJob[],
+  file: string,
+  budget: Budget,
+  confidence = USUAL_CONFIDENCE,
+): Probe[] {
+  return all.flatMap((job): Probe[] => {
+    const { syncs, version, heading = file } = job;
+    const jobs = all.filter((other) => other.heading === job.heading);
+    if (syncs === undefined) return [];
+    const judged = judgeFioJob(job, jobs, budget, confidence);
+    const { obstacle, shown, samples, p99IntervalMs } = judged;
+    const checks = judged.checks.map((check) => ({
+      ...wordedCheck(check),
+      ...(obstacle && check.doubt === obstacle.id && { next: obstacleText(obstacle) }),
+    }));
+    const { id, verdict, next } = checks[0]!;
+    const [p50Ms, p999Ms] = [percentileMs(syncs, 50), percentileMs(syncs, 99.9)];
+    const probe: Probe = {
+      schemaVersion: PROBE_SCHEMA_VERSION,
+      kind: 'probe',
+      path: jobs.length === 1 ? heading : `${heading}, job ${jobs.indexOf(job) + 1} (${job.name})`,
+      ...(job.durationMs !== undefined && { durationS: job.durationMs / 1000 }),
+      recipe: 'fio',
+      verdict,
+      checks,
+      ...definedOf({
+        decidedBy: verdict === 'pass' ? undefined : id,
+        next: verdict === 'pass' ? untestedText('/var/lib/etcd') : next,
+      }),
+      band: bandOf(p99Of(shown)),
+      walFsyncMs: latencyOfTimes(shown, job.samples),
+      p99IntervalMs,
+      confidence,
+      budgetMs: budget.p99Ms,
+      budget,
+      ...(p50Ms !== undefined &&
+        p999Ms !== undefined && { fio: { version, samples, p50Ms, p99Ms: p99Of(syncs), p999Ms } }),
+      volume: { device: null, model: null, filesystem: null, mountOptions: null, rotational: null, class: null },
+      warnings: [...warnings(job, judged), { code: 'from-fio', text: originText(job, jobs) }],
+    };
+    return [probe];
+  });
+}
+
+export function warnings(
+  { syncs, writes }: FioJob,
+  { checks, obstacle, writesWaited, longestMs }: JudgedFio,
+): Warning[] {
+  const found: Warning[] = [];
+  if (obstacle && checks[0]!.doubt === obstacle.id)
+    found.push({ code: obstacle.id, text: obstacleText(obstacle), rulesOutVerdict: true });
+  if (writesWaited) {
+    const figure = p99Of(writes!) > 0 ? `p99 ${formatMs(p99Of(writes!))}` : `minimum ${formatMs(writes!.minMs ?? 0)}`;
+    const text = `The writes waited, as with --direct or --sync: ${figure}. The syncs after them: p99 ${formatMs(p99Of(syncs!))}.`;
+    found.push({ code: 'fio-writes-wait', text });
+  }
+  if (isStall(longestMs)) {
+    const call = longestMs === syncs!.maxMs ? 'sync' : 'write';
+    const text = `The longest ${call} took ${formatMs(longestMs)}; a stall of ${formatMs(stallLimitMs())} can cost etcd its leader.`;
+    found.push({ code: 'fio-stall', text });
+  }
+  return found;
+}

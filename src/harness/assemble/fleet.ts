@@ -1,0 +1,97 @@
+/** Makes the stored result of `fleet probe` from what was measured and judged. */
+import { definedOf } from '../../common/base/defined.ts';
+import { judgedLatency } from '../judge/disk/stored.ts';
+import { hostVerdict, judgeFleet } from '../judge/index.ts';
+import type { MemberRtt, FleetHost, Fleet, RoundTrip, FleetMeasurement, MeasuredHost } from '../results/fleet.ts';
+import { formatMs, isMeasured, type Probe, VERDICTS } from '../results/run/index.ts';
+import { writeWaits } from '../judge/fleet-write-wait.ts';
+import { sum } from '../results/stats/index.ts';
+import { peerTimeouts } from './advice.ts';
+
+export interface FleetLimits {
+  /** A disk within its budget gets a warning if its p99 is above this. */
+  readonly warnAboveMs: number;
+  readonly accepted: boolean;
+}
+
+export function fleetDocument(measurement: FleetMeasurement, limits: FleetLimits): Fleet {
+  const { hosts, roundTrips, failedLinks = [], sharedStorage } = measurement;
+  const rttMs = roundTrips.flatMap(memberRtt);
+  return {
+    ...ranking(hosts, limits),
+    sharedStorage: sharedStorage ?? [],
+    sharedStorageChecked: sharedStorage !== undefined,
+    rttMs,
+    ...(failedLinks.length > 0 && { failedLinks }),
+    writeWaits: writeWaits(
+      hosts.flatMap(({ host, probe }) => (probe === undefined ? [] : [{ host, syncMs: judgedLatency(probe) }])),
+      hosts.length,
+      (a, b) => (failedLinks.some(isBetween(a, b)) ? Infinity : rttBetween(rttMs, a, b)),
+    ),
+    timeouts: peerTimeouts(
+      hosts.flatMap(({ probe }) => probe ?? []),
+      roundTrips.map(({ peer }) => peer),
+    ),
+  };
+}
+
+/** Classes are alternatives, not members of one cluster: nothing is said about them together. */
+export function classesDocument(classes: readonly MeasuredHost[], requestedBytes: number, limits: FleetLimits): Fleet {
+  const ranked = ranking(classes, limits);
+  const recommended = ranked.hosts.find(({ verdict }) => verdict === 'pass')?.host;
+  return {
+    ...ranked,
+    sharedStorage: [],
+    sharedStorageChecked: false,
+    rttMs: [],
+    writeWaits: [],
+    timeouts: [],
+    storageClasses: { requestedBytes, ...definedOf({ recommended }) },
+  };
+}
+
+function ranking(
+  hosts: readonly MeasuredHost[],
+  { warnAboveMs, accepted }: FleetLimits,
+): Pick<Fleet, 'schemaVersion' | 'kind' | 'verdict' | 'accepted' | 'hosts'> {
+  const judged = hosts.map((host): FleetHost => ({
+    ...host,
+    verdict: hostVerdict(host),
+    ...definedOf({ warning: host.probe && warningOf(host.probe, warnAboveMs) }),
+  }));
+  return { schemaVersion: 1, kind: 'fleet', ...judgeFleet(hosts, accepted), hosts: judged.sort(bestFirst) };
+}
+
+function warningOf(probe: Probe, warnAboveMs: number): string | undefined {
+  const latency = judgedLatency(probe);
+  if (probe.verdict !== 'pass' || !isMeasured(latency)) return undefined;
+  return latency.p99 > warnAboveMs ? `fsync p99 ${formatMs(latency.p99)} is above ${formatMs(warnAboveMs)}` : undefined;
+}
+
+function bestFirst(a: FleetHost, b: FleetHost): number {
+  const missing = Number(a.probe === undefined) - Number(b.probe === undefined);
+  const p99 = ({ probe }: FleetHost): number => (probe && judgedLatency(probe).p99) ?? Infinity;
+  return (
+    missing ||
+    VERDICTS.indexOf(b.verdict) - VERDICTS.indexOf(a.verdict) ||
+    p99(a) - p99(b) ||
+    a.host.localeCompare(b.host)
+  );
+}
+
+function isBetween(a: string, b: string): (link: Pick<RoundTrip, 'from' | 'to'>) => boolean {
+  return ({ from, to }) => (from === a && to === b) || (from === b && to === a);
+}
+
+/** The mean round trip between two members, in whichever direction it was measured; 0 if it was not. */
+function rttBetween(rtts: readonly MemberRtt[], a: string, b: string): number {
+  const found = rtts.filter(isBetween(a, b));
+  return found.length === 0 ? 0 : sum(found, ({ meanMs }) => meanMs) / found.length;
+}
+
+/** A request counts, or the time to connect if there was no answer: each takes one round trip. */
+function memberRtt({ from, to, peer: { requestMs, connectMs } }: RoundTrip): MemberRtt[] {
+  const latency = isMeasured(requestMs) ? requestMs : connectMs;
+  if (!isMeasured(latency)) return [];
+  return [{ from, to, meanMs: latency.mean, p99Ms: latency.p99, samples: latency.count }];
+}

@@ -1,0 +1,97 @@
+/** Makes the stored run from what was measured and judged. */
+import { definedOf } from '../../common/base/defined.ts';
+import { decidingReason } from '../judge/assessment.ts';
+import { quotaForLoad } from '../judge/capacity.ts';
+import { unsafeVolume } from '../judge/disk/volume.ts';
+import { diskFigure } from '../judge/evidence.ts';
+import { BOTTLENECKS, judgeFindings } from '../judge/findings.ts';
+import { explainMiss } from '../judge/run/cause.ts';
+import { byThresholds, isMiss, judgeRun } from '../judge/run/reasons.ts';
+import { RAISED_ONLY } from '../judge/settings.ts';
+import {
+  formatMs,
+  fullVolumeText,
+  type Bottleneck,
+  type Decision,
+  type Evidence,
+  type Facts,
+  type MeasuredRun,
+  type Phase,
+  type Recommendation,
+  type Run,
+  type RunCause,
+} from '../results/run/index.ts';
+import { wordedEvidence } from '../wording/settings.ts';
+import { wordedCause } from '../wording/run/cause.ts';
+import { wordedFinding } from '../wording/run/findings.ts';
+import { NOTHING_MEASURED, wordedReason } from '../wording/run/reasons.ts';
+import { runRecommendations } from './advice.ts';
+
+export function runResult(measured: MeasuredRun): Run {
+  const { deciding, notes } = measured.facts?.onlyThresholds
+    ? byThresholds(measured)
+    : { deciding: judgeRun(measured), notes: [] };
+  const reasons = deciding.map((ruling) => wordedReason(ruling, measured));
+  const remarks = notes.map((ruling) => ({
+    code: 'not-judged',
+    text: `Not judged: ${wordedReason(ruling, measured).text}`,
+  }));
+  const noted = remarks.length === 0 ? measured : { ...measured, warnings: [...(measured.warnings ?? []), ...remarks] };
+  const run = advised({ ...noted, verdict: reasons[0]!.verdict, reasons, findings: [], recommendations: [] });
+  return { ...run, ...definedOf({ phases: run.phases?.map((phase) => withBottleneck(phase, run)) }) };
+}
+
+/** The Run with its cause and advice, also for `facts` that were unknown when it was measured. Its verdict and reasons stay. */
+export function advised({ cause: _stored, ...stored }: Run, facts?: Facts): Run {
+  const run = facts === undefined ? stored : { ...stored, facts: { ...stored.facts, ...facts } };
+  const context = { run, facts: run.facts ?? {} };
+  const explained = explainMiss(run, run.reasons ?? []);
+  const cause = explained && wordedCause(explained, quotaForLoad(context));
+  const syncs = diskFigure(context)?.evidence;
+  const about = {
+    run,
+    cause,
+    unsafe: unsafeVolume(run),
+    because: grounds(run.total, cause),
+    syncs: syncs && wordedEvidence(syncs),
+  };
+  return {
+    ...run,
+    ...definedOf({ cause }),
+    findings: judgeFindings(run, explained).map((found) => wordedFinding(found, about)),
+    // A run whose volume ran full shows nothing about the settings.
+    recommendations: fullVolumeText(run) === undefined ? runRecommendations(context) : [],
+  };
+}
+
+/** A phase has the cause of its run, unless its requests met every limit. */
+function withBottleneck(phase: Phase, run: Run): Phase {
+  const { total, operations = {} } = phase;
+  if (total === undefined) return phase;
+  const cause = judgeRun({ ...run, total, operations }).some(isMiss) ? run.cause : undefined;
+  const known: Readonly<Record<string, Pick<Bottleneck, 'answer'>>> = BOTTLENECKS;
+  const answer = cause ? (known[cause.cause]?.answer ?? 'server queue') : 'none';
+  return { ...phase, bottleneck: { answer, because: grounds(total, cause) } };
+}
+
+function grounds({ responseMs: { p99: value } }: Run['total'], cause: RunCause | undefined): Evidence[] {
+  const texts = cause?.evidence ?? ['The load missed no limit'];
+  const p99 =
+    value === null
+      ? []
+      : [{ text: `Response p99 ${formatMs(value)}`, metric: 'total.responseMs.p99', value, unit: 'ms' }];
+  return [...texts.map((text) => ({ text })), ...p99];
+}
+
+/** The advice that a Run stores. It is given anew if an earlier release stored a value that would do harm. */
+export function harmlessAdvice(run: Run): Recommendation[] {
+  const isHarmful = run.recommendations.some(({ setting, unit, current, recommended }) => {
+    const least = Math.max(Number(current), unit === 'bytes' ? (run.server.dbSizeBytes ?? 0) : 0);
+    return setting in RAISED_ONLY && recommended !== null && Number(recommended) < least;
+  });
+  return isHarmful ? advised(run).recommendations : run.recommendations;
+}
+
+export function assessmentDecision(runs: readonly Run[]): Decision {
+  return decidingReason(runs) ?? { metric: 'not-measured', verdict: 'inconclusive', text: NOTHING_MEASURED };
+}

@@ -1,0 +1,22 @@
+/** What the text of an event tells besides its kind. Source: the messages of etcd 3.4 to 3.7, of Go and of systemd. */
+import type { Detail, Happening } from '../../results/diagnosis/events.ts';
+
+const PATTERNS: Readonly<Record<Detail, RegExp>> = {
+  timeout: /timeout/,
+  'expired-certificate': /certificate has expired/,
+  tls: /x509|tls: /,
+  'open-files': /too many open files|file descriptors/,
+  'other-cluster': /cluster ID/,
+  'members-differ': /alarm|hash|corrupt cluster/i,
+  wal: /\bwal(?:pb)?\b/i,
+  'disk-full': /no space left|quota/,
+  'from-systemd': /\.service: /,
+  'closed-itself': /^closing/,
+};
+
+export function detailsIn(text: string | undefined): Pick<Happening, 'details' | 'restarts'> {
+  if (text === undefined) return {};
+  const details = (Object.keys(PATTERNS) as Detail[]).filter((detail) => PATTERNS[detail].test(text));
+  const restarts = /counter is at (\d+)/.exec(text)?.[1];
+  return { details, ...(restarts !== undefined && { restarts: Number(restarts) }) };
+}

@@ -1,0 +1,30 @@
+/** Which size a plan is for, which of its offers is the one to take, and which is the user's own. */
+import { bestOf, planVerdict } from './choice.ts';
+import type { ClusterNeeds, Offer } from '../../results/plan.ts';
+import type { ComputedNeeds } from './computed.ts';
+
+type Needs = ClusterNeeds | ComputedNeeds;
+type Ordered = Needs & { readonly target?: Needs | undefined };
+type OfferOf<Plan extends Ordered> = Plan['disks'][number];
+
+/** The figures of the cluster that the plan is for: with --what-if, those of the later size. */
+export function plannedSize(plan: ClusterNeeds & { readonly target?: ClusterNeeds | undefined }): ClusterNeeds {
+  return plan.target ?? plan;
+}
+
+export function chosenIn<Plan extends Ordered>(plan: Plan): OfferOf<Plan> | undefined {
+  const { disks, order } = plan.target ?? plan;
+  // Volumes that differ only in size have one name. An earlier release can have chosen by another rule.
+  const offers: readonly OfferOf<Plan>[] = disks;
+  const named = offers.filter(({ name }) => name === order.disk);
+  return bestOf(named)[0] ?? named[0];
+}
+
+export function presentIn<Plan extends Ordered>(plan: Plan): OfferOf<Plan> | undefined {
+  const { disks, order } = plan.target ?? plan;
+  return order.present && disks[0];
+}
+
+export function verdictOf(plan: Ordered): Offer['verdict'] {
+  return planVerdict(presentIn(plan) ?? chosenIn(plan), (plan.target ?? plan).disks);
+}

@@ -1,0 +1,177 @@
+/** The part of the report of a probe that depends on its recipe. */
+import { harmfulNeighbours } from '../../judge/disk/stored.ts';
+import { DEFAULT_THRESHOLDS, judgedRung } from '../../judge/index.ts';
+import {
+  type Verdict,
+  type Probe,
+  formatMs,
+  formatRate,
+  isMeasured,
+  formatSeconds,
+  formatNumber,
+} from '../../results/run/index.ts';
+
+export interface RecipeView {
+  /** What the latency of the verdict timed; by default the WAL's fsync. */
+  readonly judgedName?: string;
+  /** The result in one sentence, instead of a sentence about the p99. */
+  readonly headline?: string;
+  /** More reasons for the verdict, one sentence each. */
+  readonly reasons?: readonly { readonly verdict: Verdict | 'warning'; readonly text: string }[];
+  readonly table?: RecipeTable;
+}
+
+export interface RecipeTable {
+  readonly title: string;
+  readonly columns: readonly string[];
+  readonly rows: readonly (readonly string[])[];
+  readonly note?: string;
+}
+
+type Rung = NonNullable<Probe['ladder']>[number];
+type Phase = NonNullable<Probe['phases']>[number];
+
+/** Fewer give no 95 % interval. */
+const MIN_FIO_PAIRS = 6;
+
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
+  member: 'uses the disk as one member does: WAL syncs as a load makes them due, database commits, and a compaction',
+  wal: 'writes like etcd: records in preallocated segments of 64 MB, with an fdatasync after each record',
+  'fio-2300': 'the same as fio --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m',
+  'fio-8000': 'the same with --bs=8000 --size=100m --runtime=60 --time_based, which OpenShift recommends',
+  backend: 'commits scattered pages like etcd’s database, with one sync every 100 ms',
+  together: 'runs WAL and backend at once, then adds each --neighbour in turn',
+  ladder: 'finds the highest rate of synced writes whose p99 stays within the budget',
+  sustained: 'writes like etcd for 40 minutes, to find out when burst credits run out and how fast the disk is then',
+};
+
+/** Undefined for results of fio. */
+export function recipeText({ recipe = 'wal' }: Pick<Probe, 'recipe'>): string | undefined {
+  return Object.hasOwn(DESCRIPTIONS, recipe) ? `Recipe ${recipe}: ${DESCRIPTIONS[recipe]}.` : undefined;
+}
+
+export function recipeView(probe: Probe): RecipeView {
+  switch (probe.recipe) {
+    case 'backend':
+      return { judgedName: 'backend commit' };
+    case 'ladder':
+      return ladderView(probe);
+    case 'sustained':
+      return { reasons: burstSentences(probe).map((text) => ({ verdict: 'warning', text })) };
+    case 'together':
+      return probe.phases === undefined ? {} : phasesView(probe.phases, probe);
+    default:
+      return {};
+  }
+}
+
+/** What `judgedLatency` timed. */
+export function judgedName(probe: Probe): string {
+  return recipeView(probe).judgedName ?? 'WAL fsync';
+}
+
+function ladderView({ ladder: rungs = [], budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value }: Probe): RecipeView {
+  const judged = judgedRung(rungs);
+  if (judged === undefined) return {};
+  return {
+    judgedName: `response at ${formatRate(judged.ratePerS)}`,
+    headline: ladderHeadline(rungs, judged, `the ${formatMs(budgetMs)} budget`),
+    table: rungTable(rungs),
+  };
+}
+
+function ladderHeadline(rungs: readonly Rung[], { ratePerS, verdict, responseMs }: Rung, budget: string): string {
+  if (verdict === 'fail') return `Synced writes exceed ${budget} even at ${formatRate(ratePerS)}.`;
+  if (verdict !== 'pass') {
+    const seen = isMeasured(responseMs)
+      ? ` At ${formatRate(ratePerS)}, 99% of them took under ${formatMs(responseMs.p99)}.`
+      : '';
+    return `It is inconclusive how many synced writes per second stay within ${budget}.${seen}`;
+  }
+  const next = [...rungs].sort((a, b) => a.ratePerS - b.ratePerS).find((rung) => rung.ratePerS > ratePerS);
+  const limit = next?.verdict === 'fail' ? 'Up to' : 'At least up to';
+  return `${limit} ${formatRate(ratePerS)}, synced writes stay within ${budget}.`;
+}
+
+function rungTable(rungs: readonly Rung[]): RecipeTable {
+  return {
+    title: 'Latency by rate',
+    columns: ['Requested', 'Reached', 'p50', 'p99', 'fdatasync p99', 'Within the budget'],
+    rows: rungs.map(({ ratePerS, achievedPerS, responseMs, serviceMs, withinBudget, verdict }) => [
+      formatRate(ratePerS),
+      formatRate(achievedPerS),
+      isMeasured(responseMs) ? formatMs(responseMs.p50) : '–',
+      isMeasured(responseMs) ? formatMs(responseMs.p99) : '–',
+      isMeasured(serviceMs) ? formatMs(serviceMs.p99) : '–',
+      { pass: withinBudget ? 'yes' : 'rate not reached', fail: 'no', inconclusive: 'inconclusive' }[
+        verdict ?? 'inconclusive'
+      ],
+    ]),
+    note: 'p50 and p99 start at the scheduled time of the write.',
+  };
+}
+
+const SHOWN_CHANGES = 6;
+
+function burstSentences({ sustained: found, durationS = 0 }: Probe): string[] {
+  if (found === undefined) return [];
+  const { burst, exhaustion, changes } = found;
+  const texts: string[] = [];
+  if (burst === null) texts.push(`Burst credits did not run out within ${formatSeconds(durationS)}.`);
+  else {
+    texts.push(
+      `Burst credits ran out after ${formatSeconds(burst.endedAtS)} at ${formatRate(burst.ratePerS)}. Without them the disk reaches ${formatRate(burst.baselineRatePerS)}.`,
+    );
+  }
+  if (exhaustion !== null) {
+    const when = exhaustion.afterS === null ? 'never run out' : `last ${formatSeconds(exhaustion.afterS)}`;
+    texts.push(`At ${formatRate(exhaustion.ratePerS)}, full burst credits would ${when}.`);
+  }
+  const others = changes.filter(({ atS, kind }) => kind === 'latency' || atS !== burst?.endedAtS);
+  for (const { atS, kind, before, after } of others.slice(0, SHOWN_CHANGES)) {
+    const format = kind === 'rate' ? formatRate : formatMs;
+    const what = kind === 'rate' ? 'The rate' : 'The median latency';
+    texts.push(`${what} changed from ${format(before)} to ${format(after)} after ${formatSeconds(atS)}.`);
+  }
+  if (others.length > SHOWN_CHANGES) {
+    texts.push(`The stored probe has ${others.length - SHOWN_CHANGES} more changes.`);
+  }
+  return texts;
+}
+
+function phasesView(phases: readonly Phase[], { verdict }: Probe): RecipeView {
+  const table: RecipeTable = {
+    title: 'During other work on the disk',
+    columns: ['Other work', 'WAL p50', 'WAL p99', 'p99 interval', 'Backend p99', 'Verdict'],
+    rows: phases.map(({ name, walFsyncMs, p99IntervalMs, backendCommitMs, verdict: phaseVerdict }) => [
+      name,
+      isMeasured(walFsyncMs) ? formatMs(walFsyncMs.p50) : '–',
+      isMeasured(walFsyncMs) ? formatMs(walFsyncMs.p99) : '–',
+      p99IntervalMs === null ? 'no upper bound' : `${formatMs(p99IntervalMs[0])} – ${formatMs(p99IntervalMs[1])}`,
+      isMeasured(backendCommitMs) ? formatMs(backendCommitMs.p99) : '–',
+      phaseVerdict,
+    ]),
+  };
+  // Harmful neighbours are warnings of the probe already.
+  if (verdict === 'fail' || harmfulNeighbours(phases).length > 0) return { table };
+  const undecided = phases.filter((phase) => phase.verdict !== 'pass');
+  if (undecided.length === 0) {
+    return { table, reasons: [{ verdict: 'pass', text: 'WAL syncs were fast enough during all of this other work.' }] };
+  }
+  const text = undecided.some(({ beside }) => beside.length === 0)
+    ? 'WAL syncs may be too slow even without other work, so the effect of other work is unknown.'
+    : `WAL syncs may be too slow during this other work: ${undecided.map(({ beside }) => beside.at(-1)).join(', ')}.`;
+  return { table, reasons: [{ verdict: 'inconclusive', text }] };
+}
+
+/** How fio's results differ, and whether that may be chance. Undefined if fio did not run beside the probe. */
+export function fioText({ fio, recipe, walFsyncMs }: Probe): string | undefined {
+  if (fio === undefined || recipe === 'fio' || !isMeasured(walFsyncMs)) return undefined;
+  const measured = `${fio.version} measured p50 ${formatMs(fio.p50Ms)} and p99 ${formatMs(fio.p99Ms)}`;
+  if (fio.pairs === undefined || fio.p99Ratio === undefined) return `${measured}.`;
+  const { ratio, low, high } = fio.p99Ratio;
+  const isChance = fio.pairs < MIN_FIO_PAIRS || (low <= 1 && high >= 1);
+  const range = `${formatNumber(low)} to ${formatNumber(high)}`;
+  const meaning = isChance ? 'The difference may be chance.' : 'This is more than chance.';
+  return `${measured}. In ${fio.pairs} alternate pairs, the p99 of etcdmark was ${formatNumber(ratio)} times that of fio (${range}). ${meaning}`;
+}

@@ -1,0 +1,202 @@
+/** Settings of etcd in the formats in which people set them. */
+import type { Recommendation } from '../results/run/index.ts';
+import { RAISED_ONLY } from '../judge/settings.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
+import { withDefaults } from '../judge/timeouts.ts';
+
+export const SETTING_FORMATS = [
+  'flags',
+  'etcd-conf',
+  'kubeadm-v1beta3',
+  'kubeadm-v1beta4',
+  'systemd',
+  'k3s',
+  'rke2',
+  'talos',
+  'kubespray',
+  'openshift',
+] as const;
+export type SettingFormat = (typeof SETTING_FORMATS)[number];
+
+const [HEARTBEAT, ELECTION, QUOTA] = ['heartbeat-interval', 'election-timeout', 'quota-backend-bytes'];
+
+/**
+ * Defaults above etcd's. Source: k3s pkg/etcd/etcd.go, which RKE2 uses too; kubespray roles/etcd_defaults/defaults/main.yml; openshift/api
+ * operator/v1/types_etcd.go.
+ */
+const OWN_DEFAULTS: Readonly<Partial<Record<SettingFormat, typeof RAISED_ONLY>>> = {
+  k3s: { [HEARTBEAT]: 500, [ELECTION]: 5000 },
+  rke2: { [HEARTBEAT]: 500, [ELECTION]: 5000 },
+  kubespray: { [HEARTBEAT]: 250, [ELECTION]: 5000 },
+  openshift: { [QUOTA]: 8 * 2 ** 30 },
+};
+
+export type Advised = Pick<Recommendation, 'setting' | 'answer' | 'recommended'> &
+  Partial<Pick<Recommendation, 'current'>>;
+
+export function isTimeout({ setting }: Advised): boolean {
+  return setting === HEARTBEAT || setting === ELECTION;
+}
+
+function defaultsOf(format: SettingFormat): typeof RAISED_ONLY {
+  return { ...RAISED_ONLY, ...OWN_DEFAULTS[format] };
+}
+
+/** The advice for a cluster whose settings are unknown. Many have raised their quota to etcd's maximum, so a smaller one is only a comment. */
+export function aboveDefaults(recommendations: readonly Advised[], format: SettingFormat): Advised[] {
+  return recommendations.map(({ setting, recommended }) => {
+    const isAbove = Number(recommended) > defaultsOf(format)[setting]!;
+    const mayLower = setting === QUOTA && Number(recommended) < DEFAULT_THRESHOLDS.quotaMax.value;
+    return { setting, recommended, answer: !isAbove ? 'keep' : mayLower ? 'set' : 'change' };
+  });
+}
+
+/**
+ * Advice that is safe to paste: nothing is below its present value, or below the default of the distribution. A setting whose present
+ * value is unknown is only a comment. The timeouts come both or not at all, because etcd does not start unless they fit each other.
+ */
+export function pasteText(recommendations: readonly Advised[], format: SettingFormat): string {
+  const defaults = defaultsOf(format);
+  const minimums = minimumsOf(recommendations, defaults);
+  const values: Record<string, number> = {};
+  let comments = '';
+  for (const one of recommendations) {
+    const { setting, recommended, current } = one;
+    if (isTooSmall(one))
+      comments += `# ${setting}: ${recommended} is too small, and cannot be raised: enlarge the volume, or shrink the database.\n`;
+    const together = isTimeout(one) ? recommendations.filter(isTimeout) : [one];
+    if (!together.some(({ answer }) => answer === 'change' || answer === 'set')) continue;
+    const value = minimums[setting];
+    if (value === undefined) {
+      // A list of flags may go straight into a command line, where a comment would be an argument.
+      if (format !== 'flags') comments += `# ${setting}: consider ${recommended} instead of ${current}.\n`;
+    } else if (together.some((each) => each.answer === 'set' || each.current === null)) {
+      const need = value === defaults[setting] ? 'the default is enough' : `at least ${value}`;
+      comments += `# ${setting}: ${need}. Check the present value, and keep it if it is higher.\n`;
+    } else values[setting] = value;
+  }
+  if (Object.keys(values).length > 0) return settingsText(values, format) + comments;
+  return comments || '# Change nothing: no measurement calls for a higher value.\n';
+}
+
+function minimumsOf(recommendations: readonly Advised[], defaults: typeof RAISED_ONLY): typeof RAISED_ONLY {
+  const values = { ...RAISED_ONLY };
+  for (const { setting, recommended, current = null } of recommendations) {
+    if (setting in values) values[setting] = Math.max(values[setting]!, Number(recommended), Number(current));
+  }
+  const { heartbeatMs, electionMs } = withDefaults(
+    { heartbeatMs: values[HEARTBEAT]!, electionMs: values[ELECTION]! },
+    { heartbeatMs: defaults[HEARTBEAT]!, electionMs: defaults[ELECTION]! },
+  );
+  // etcd rounds a present timeout near its maximum down by itself.
+  return {
+    [HEARTBEAT]: heartbeatMs,
+    [ELECTION]: Math.max(electionMs, values[ELECTION]!),
+    [QUOTA]: Math.max(values[QUOTA]!, defaults[QUOTA]!),
+  };
+}
+
+/** What the distribution has once the advice is pasted. Undefined for OpenShift, whose operator decides. */
+export function pastedElectionMs(recommendations: readonly Advised[], format: SettingFormat): number | undefined {
+  return format === 'openshift' ? undefined : minimumsOf(recommendations, defaultsOf(format))[ELECTION];
+}
+
+function settingsText(values: Readonly<Record<string, number>>, format: SettingFormat): string {
+  const entries = Object.entries(values);
+  const lines = (of: (name: string, value: number) => string): string =>
+    entries.map(([name, value]) => `${of(name, value)}\n`).join('');
+  switch (format) {
+    case 'flags':
+      return lines((name, value) => `--${name}=${value}`);
+    case 'etcd-conf':
+      return `# Set in the file that --config-file names. With such a file, etcd ignores all other flags.
+${restart('etcd')}${lines((name, value) => `${name}: ${value}`)}`;
+    case 'kubeadm-v1beta3':
+      return `${kubeadm('v1beta3')}${lines((name, value) => `      ${name}: ${quoted(value)}`)}`;
+    case 'kubeadm-v1beta4':
+      return `${kubeadm('v1beta4')}${lines((name, value) => `      - name: ${name}\n        value: ${quoted(value)}`)}`;
+    case 'systemd':
+      return `# /etc/systemd/system/etcd.service.d/10-settings.conf.
+# First look at \`systemctl cat etcd\`. If a flag, a --config-file or an EnvironmentFile has one of these settings, set all of them
+# there instead: etcd does not start with both a flag and its variable. For /etc/etcd.env, use --format kubespray.
+${restart('etcd after a daemon-reload')}${CHECK}[Service]
+${lines((name, value) => `Environment=${variable(name)}=${value}`)}`;
+    // Source: k3s documentation, "Configuration Options". Without the plus, the list would replace that of config.yaml.
+    case 'k3s':
+    case 'rke2':
+      return `# Add to /etc/rancher/${format}/config.yaml.d/etcd.yaml on every server.
+# An --etcd-arg in the unit wins over this file: if the unit has one, add these there instead.
+${restart(format === 'k3s' ? 'k3s' : 'rke2-server')}# Check: grep -E 'heartbeat|election|quota' /var/lib/rancher/${format}/server/db/etcd/config
+etcd-arg+:
+${lines((name, value) => `  - ${quoted(`${name}=${value}`)}`)}`;
+    // Source: Talos documentation, "etcd Maintenance".
+    case 'talos':
+      return `# A patch for the machine configuration of every control-plane node.
+${restart('the node')}cluster:
+  etcd:
+    extraArgs:
+${lines((name, value) => `      ${name}: ${quoted(value)}`)}`;
+    // Source: kubespray's etcd.env.j2 and kubeadm-config.v1beta4.yaml.j2. They share these variables, but not the keys of etcd_extra_vars.
+    case 'kubespray':
+      return `# Merge into group_vars/all/etcd.yml of the inventory, and remove these settings from etcd_extra_vars, which would win.
+# To apply it now, also set them in /etc/etcd.env, or in /etc/kubernetes/manifests/etcd.yaml if kubeadm runs etcd.
+${restart('etcd')}${lines((name, value) => `${variable(name).toLowerCase()}: ${quoted(value)}`)}`;
+    case 'openshift':
+      return openShiftText(values);
+  }
+}
+
+/** Source: OpenShift documentation, "Performance considerations for etcd". No profile has longer timeouts. */
+const OPENSHIFT_SLOWER = { heartbeatMs: 500, electionMs: 2500 };
+
+/** Its operator takes no flags, but a profile for both timeouts. The profile `Standard` is never set, because that could lower them. */
+function openShiftText(values: Readonly<Record<string, number>>): string {
+  const { heartbeatMs, electionMs } = OPENSHIFT_SLOWER;
+  const isRaised = (name: string): boolean => (values[name] ?? 0) > defaultsOf('openshift')[name]!;
+  const lines = [
+    (isRaised(HEARTBEAT) || isRaised(ELECTION)) &&
+      `# OpenShift takes a profile instead of timeouts. Slower has a heartbeat of ${heartbeatMs} ms and an election timeout of ${electionMs} ms.
+# The operator restarts the members, one at a time. Azure and IBM Cloud VPC have longer timeouts already.
+oc patch etcd/cluster --type=merge -p '{"spec": {"controlPlaneHardwareSpeed": "Slower"}}'`,
+    (values[ELECTION] ?? 0) > electionMs &&
+      `# That is not enough: the election timeout must be ${values[ELECTION]} ms, and no profile has that. Use a faster disk or network.`,
+    isRaised(QUOTA) &&
+      `# The quota must be ${values[QUOTA]! / 2 ** 30} GiB, and OpenShift sets 8. Shrink the database instead: spec.backendQuotaGiB of etcd/cluster
+# goes up to 16, cannot be lowered again, and may need a feature set that forbids upgrades.`,
+  ].filter((line) => line !== false);
+  return `${lines.join('\n') || '# Change nothing: the defaults of OpenShift are enough.'}\n`;
+}
+
+const MINIMUMS = '# These are minimums: keep a higher quota, and keep both timeouts if they are longer.\n';
+const CHECK = '# Check: journalctl -u etcd | grep -E "starting an etcd server|heartbeat =|election =" | tail -n 2\n';
+
+function restart(what: string): string {
+  return `${MINIMUMS}# Then restart ${what}, one member at a time, each when the last is healthy again.\n`;
+}
+
+function variable(name: string): string {
+  return `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
+}
+
+function kubeadm(version: string): string {
+  return `# A fragment. Never give it to kubeadm as --config: that would lose the member's address and data directory.
+${MINIMUMS}# 1. Set each as "- --NAME=VALUE" in the command in /etc/kubernetes/manifests/etcd.yaml, and leave no copy in that folder.
+#    This restarts etcd: change one member at a time, each when the last is healthy again.
+# 2. So that upgrades keep them, merge them into: kubectl -n kube-system edit configmap kubeadm-config
+apiVersion: kubeadm.k8s.io/${version}
+kind: ClusterConfiguration
+etcd:
+  local:
+    extraArgs:
+`;
+}
+
+/** A string in YAML, also for a number. */
+function quoted(value: string | number): string {
+  return JSON.stringify(String(value));
+}
+
+/** The present quota does not hold the database, and cannot be raised. */
+export function isTooSmall({ setting, answer, recommended }: Advised): boolean {
+  return setting === QUOTA && answer === 'cannot tell' && recommended !== null;
+}

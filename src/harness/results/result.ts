@@ -1,0 +1,50 @@
+/** The documents that `--json` prints. */
+import type { z } from 'zod';
+import { FleetSchema } from './fleet.ts';
+import { PlanSchema } from './plan.ts';
+import { CauseChangeSchema, DiagnosisSchema } from './diagnosis/schema.ts';
+import { ComparisonSchema, GateSchema, HistorySchema, SelfTestSchema, type GateDocument } from './gate.ts';
+import * as documents from './documents.ts';
+import { documentOf, listOf, text, texts, verdict } from './run/fields.ts';
+import { ProbeSchema } from './run/probe.ts';
+import { RunSchema } from './run/run.ts';
+import { DryRunSchema, type Profile } from '../workload/index.ts';
+import { RunbookSchema } from './runbook.ts';
+
+export const RESULT_SCHEMAS = {
+  run: RunSchema,
+  probe: ProbeSchema.extend({ history: documents.ProbesSchema.shape.history }),
+  runs: documents.RunsSchema,
+  assessment: documents.AssessmentSchema,
+  'disk-comparison': documentOf('disk-comparison', {
+    verdict,
+    disks: listOf(documents.DiskResultSchema, 1),
+    plan: PlanSchema.optional(),
+  }),
+  probes: documents.ProbesSchema,
+  fleet: FleetSchema,
+  backup: documents.BackupSchema,
+  plan: PlanSchema,
+  gate: GateSchema,
+  'gate-self-test': SelfTestSchema,
+  comparison: ComparisonSchema,
+  history: HistorySchema,
+  advice: documents.AdviceSchema,
+  'dry-run': documentOf('dry-run', DryRunSchema.shape),
+  disks: documents.DisksSchema,
+  profiles: documents.ProfilesSchema,
+  'profile-check': documents.ProfileCheckSchema,
+  runbooks: documents.RunbooksSchema,
+  alerts: documents.AlertsSchema,
+  cluster: documents.ClusterSchema,
+  diagnosis: DiagnosisSchema.or(CauseChangeSchema),
+  runbook: documentOf('runbook', RunbookSchema.shape).or(documentOf('runbook', { name: text, done: texts })),
+};
+
+export type Result =
+  | z.infer<(typeof RESULT_SCHEMAS)[keyof typeof RESULT_SCHEMAS]>
+  // A line of a gate's history.
+  | (Omit<GateDocument, 'pairs'> & { readonly pairCount: number })
+  | (Profile & { readonly kind: 'profile' });
+
+export type ResultOf<Kind extends Result['kind']> = Extract<Result, { kind: Kind }>;

@@ -1,0 +1,209 @@
+/**
+ * Finds the knee: the highest rate at which a run of a profile meets its limits. The search doubles the rate until a
+ * trial fails, then halves the gap. The Universal Scalability Law is fitted to all trials.
+ */
+import { OperationError } from '../../common/base/errors.ts';
+import { seededRandom } from '../../common/base/random.ts';
+import { AlarmType } from '../../common/api/index.ts';
+import { type ControlClient, withControl } from '../cluster/control/index.ts';
+import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
+import { type Miss, whyMissed } from '../judge/trial.ts';
+import { missText } from '../wording/load.ts';
+import { formatMs, formatRate, formatSeconds, wrongAnswers, type Knee, type Run } from '../results/run/index.ts';
+import { fitScalabilityLaw } from '../results/stats/index.ts';
+import { fitProfile, measuredMs, type Profile } from '../workload/index.ts';
+import { type Slo, withObjective } from '../runner/objective.ts';
+import { compactHistory } from '../runner/safety.ts';
+import { measureRun, type MeasureRunOptions } from './measure-run.ts';
+
+/** The search ends when the passing and the failing rate differ by less than this share. */
+const PRECISION = 0.1;
+export const MOST_TRIALS = 14;
+
+export interface Trial {
+  /** The scheduled rate. */
+  readonly ratePerS: number;
+  readonly total: Run['total'];
+  readonly miss: Miss | undefined;
+}
+
+interface KneeProgress {
+  /** Trials so far. */
+  readonly count: number;
+  readonly last: Knee['points'][number];
+  /** Undefined after the last trial. */
+  readonly nextPerS: number | undefined;
+  /** The most trials that may follow; undefined until a rate was not held. */
+  readonly mostLeft: number | undefined;
+}
+
+interface KneeOptions {
+  readonly slo: Slo;
+  readonly seed: number;
+  readonly onTrial?: ((progress: KneeProgress) => void) | undefined;
+  /** Runs the profile at `scale` times its rates. */
+  readonly trial: (scale: number) => Promise<Trial>;
+}
+
+export async function findKnee(options: KneeOptions): Promise<Knee> {
+  const { slo, seed, trial, onTrial } = options;
+  const points: (Knee['points'][number] & { readonly scale: number })[] = [];
+  let low = 0;
+  let high = Infinity;
+  let nearestMiss: Miss | undefined;
+  let next: number | undefined = 1;
+  while (next !== undefined) {
+    const scale: number = next;
+    const { ratePerS, total, miss } = await trial(scale);
+    const { p50, p99 } = total.responseMs;
+    const held = miss === undefined;
+    const last = {
+      ratePerS,
+      achievedPerS: total.ratePerS,
+      p50Ms: p50 ?? 0,
+      p99Ms: p99 ?? 0,
+      held,
+      ...(!held && { miss: missText(miss) }),
+    };
+    points.push({ ...last, scale });
+    if (held) low = scale;
+    else high = scale;
+    nearestMiss = miss ?? nearestMiss;
+    const mostLeft = Math.min(MOST_TRIALS - points.length, trialsLeft(low, high));
+    next = mostLeft === 0 ? undefined : nextScale(low, high);
+    onTrial?.({
+      count: points.length,
+      last,
+      nextPerS: next && (ratePerS * next) / scale,
+      mostLeft: high === Infinity && next !== undefined ? undefined : mostLeft,
+    });
+  }
+  const rateOf = (scale: number): number | undefined => points.find((point) => point.scale === scale)?.ratePerS;
+  const lowest = rateOf(low);
+  const highest = rateOf(high);
+  const tried = points.toSorted((a, b) => a.ratePerS - b.ratePerS);
+  const { limit = 'none', isLowerBound = true } = nearestMiss ?? {};
+  return {
+    slo: slo.text,
+    limitMs: slo.limitMs,
+    headroom: { factor: low, ...(nearestMiss && { missedFactor: high }), limit, isLowerBound },
+    maxRatePerS: lowest ?? null,
+    intervalPerS: lowest === undefined || highest === undefined ? null : [lowest, highest],
+    points: tried.map(({ scale: _, ...point }) => point),
+    ...scalability(tried, seed),
+  };
+}
+
+function nextScale(low: number, high: number): number {
+  if (high === Infinity) return 2 * low;
+  return low === 0 ? high / 2 : Math.sqrt(low * high);
+}
+
+/** Each trial halves the gap between the rates on a logarithmic scale. */
+function trialsLeft(low: number, high: number): number {
+  if (low === 0 || high === Infinity) return MOST_TRIALS;
+  return Math.max(0, Math.ceil(Math.log2(Math.log(high / low) / -Math.log(1 - PRECISION))));
+}
+
+function scalability(points: Knee['points'], seed: number): Pick<Knee, 'usl'> {
+  const usable = points.filter((point) => point.ratePerS > 0 && point.achievedPerS > 0);
+  if (new Set(usable.map((point) => point.ratePerS)).size < 3) return {};
+  // The law needs a load of 1 for a single client, so the lowest rate is the unit.
+  const unit = usable[0]!.ratePerS;
+  const { lambda, sigma, kappa, intervals } = fitScalabilityLaw(
+    usable.map((point) => ({ load: point.ratePerS / unit, throughput: point.achievedPerS })),
+    { random: seededRandom(seed) },
+  );
+  return {
+    usl: { lambda, sigma, kappa, sigmaInterval: [...intervals.sigma], kappaInterval: [...intervals.kappa] },
+  };
+}
+
+interface SearchKneeOptions extends MeasureRunOptions {
+  readonly slo: Slo;
+  /** Measured time per trial. `durationS` is that of the run after the search. */
+  readonly trialS: number;
+  /** Gets one line after each trial, and the most that the search still takes if that is known. */
+  readonly onTrial: (text: string, leftS: number | undefined) => void;
+}
+
+/** Searches the knee of a profile at a target. Rejects with OperationError if a trial cannot be judged. */
+export function searchKnee({ slo, trialS, onTrial, ...options }: SearchKneeOptions): Promise<Knee> {
+  const { clock, durationS, seed, rateScale = 1 } = options;
+  const profile = withObjective(options.profile, slo);
+  const startMs = clock.nowMs();
+  const longerS = lengthS(profile, durationS) - lengthS(profile, trialS);
+  return findKnee({
+    slo,
+    seed,
+    onTrial: (progress) => {
+      const meanTrialS = (clock.nowMs() - startMs) / progress.count / 1_000;
+      onTrial(trialText(progress, meanTrialS, longerS), progress.mostLeft && progress.mostLeft * meanTrialS);
+    },
+    trial: (scale) => runTrial({ ...options, profile, rateScale: rateScale * scale, durationS: trialS }),
+  });
+}
+
+/** With the warm-up of the profile. */
+export function lengthS(profile: Profile, durationS: number | undefined): number {
+  const fitted = fitProfile(profile, { durationS });
+  return (fitted.warmup + measuredMs(fitted)) / 1_000;
+}
+
+/** Leaves the database as it was, so that the next trial has the same space. */
+export async function runTrial(
+  options: MeasureRunOptions & { readonly rateScale: number; readonly durationS: number },
+): Promise<Trial> {
+  const { target, rateScale, durationS, signal } = options;
+  const run = await measureRun(options);
+  const { total, audit, partial, warnings = [] } = run;
+  const isStartedHere = target.kind !== 'endpoints';
+  const mayCompact = options.allowCompaction ?? isStartedHere;
+  const [wrong] = audit === undefined ? [] : wrongAnswers(audit);
+  if (wrong !== undefined) {
+    throw new OperationError(`the cluster failed the audit at ${rateScale} times the profile's rate: ${wrong}`);
+  }
+  const ratePerS = run.schedule?.plannedPerS ?? total.scheduled / durationS;
+  await withControl(target.connection, async (control) => {
+    if (partial) {
+      const cause = warnings.find(({ code }) => code === 'cut-short')?.text ?? 'it was interrupted';
+      const why =
+        !mayCompact && !signal?.aborted && (await isNearlyFull(run, control))
+          ? `${cause}: free space with etcdmark runbook recover-space, and add --allow-compaction, so that each trial frees what it wrote`
+          : cause;
+      throw new OperationError(`the search for the highest rate has ended early: ${why}`, { cause: signal?.reason });
+    }
+    // etcd then refuses the writes of all later trials too. Endpoints are watched during the trial.
+    if (isStartedHere && (await control.alarm({})).alarms.some(({ alarm }) => alarm === AlarmType.NOSPACE)) {
+      throw new OperationError(
+        `the search for the highest rate has ended early: at ${formatRate(ratePerS)}, the database reached its quota: ` +
+          'use a shorter --duration, or a larger quota with --etcd-flag=--quota-backend-bytes=BYTES',
+      );
+    }
+    if (mayCompact) await compactHistory(control);
+  });
+  return { ratePerS, total, miss: whyMissed(run) };
+}
+
+/** Status stands in for a cluster without metrics. */
+async function isNearlyFull({ server, target }: Run, control: ControlClient): Promise<boolean> {
+  const status = server.dbSizeBytes === null ? await control.status({}).catch(() => undefined) : undefined;
+  const quotaBytes = target.settings?.quotaBackendBytes || status?.dbSizeQuota || DEFAULT_THRESHOLDS.quotaDefault.value;
+  return isNearQuota(server.dbSizeBytes ?? status?.dbSize ?? 0, quotaBytes, DEFAULT_THRESHOLDS);
+}
+
+/**
+ * `trial 4: 2,980/s, p99 41 ms, held; next 4,200/s; at most 2 min left`. The time includes the run after the search, whose load takes
+ * `longerS` longer than that of a trial.
+ */
+export function trialText(
+  { count, last, nextPerS, mostLeft }: KneeProgress,
+  meanTrialS: number,
+  longerS: number,
+): string {
+  const outcome = last.miss === undefined ? 'held' : `not held: ${last.miss}`;
+  const next = nextPerS === undefined ? 'the whole profile' : formatRate(nextPerS);
+  const leftS = ((mostLeft ?? 0) + 1) * meanTrialS + longerS;
+  const left = mostLeft === undefined ? '' : `; at most ${formatSeconds(Math.ceil(leftS))} left`;
+  return `trial ${count}: ${formatRate(last.ratePerS)}, p99 ${formatMs(last.p99Ms)}, ${outcome}; next ${next}${left}`;
+}

@@ -1,0 +1,8 @@
+/** Computes a plan, and has it worded. */
+import { planResult } from '../assemble/plan.ts';
+import { computePlan, type PlanOptions } from '../capacity/index.ts';
+import type { Plan } from '../results/plan.ts';
+
+export function makePlan(options: PlanOptions): Plan {
+  return planResult(computePlan(options));
+}

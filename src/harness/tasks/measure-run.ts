@@ -1,0 +1,61 @@
+/** Sends the load of a profile, and has the run judged. */
+import { definedOf } from '../../common/base/defined.ts';
+import { runResult } from '../assemble/run.ts';
+import { fullVolume } from '../cluster/index.ts';
+import {
+  type Facts,
+  faultOf,
+  type Knee,
+  type Probe,
+  type Run,
+  RUN_SCHEMA_VERSION,
+  VOLUME_FULL,
+} from '../results/run/index.ts';
+import { measuredPace } from '../runner/measured-pace.ts';
+import { type RunProfileOptions, runProfile } from '../runner/run-profile.ts';
+import type { RunParts } from '../runner/summarize.ts';
+import { saturationEvidence } from '../wording/load.ts';
+import { fitProfile } from '../workload/index.ts';
+
+/** What a Run document holds beside the measurement. */
+export interface MeasureRunOptions extends RunProfileOptions {
+  /** The command line, without passwords. */
+  readonly command: string;
+  readonly environment: Run['environment'];
+  readonly facts: Facts;
+  readonly disk?: Probe | undefined;
+  readonly knee?: Knee | undefined;
+  /** Gets the Run so far, every minute. */
+  readonly onPartial?: ((run: Run) => Promise<void>) | undefined;
+}
+
+/** Runs a profile and returns the whole Run document, with verdict and advice. */
+export async function measureRun(options: MeasureRunOptions): Promise<Run> {
+  const { clock, onPartial } = options;
+  const startedAt = new Date(clock.wallMs()).toISOString();
+  const whole = (parts: RunParts): Run => runOf(parts, startedAt, options);
+  return whole(await runProfile(options, onPartial && ((parts) => onPartial(whole(parts)))));
+}
+
+function runOf(parts: RunParts, startedAt: string, options: MeasureRunOptions): Run {
+  const { command, environment, facts, disk, knee, profile, seed, target } = options;
+  const { saturation, ...generator } = parts.generator;
+  const hasFailed = parts.total.errors > 0 || target.failure() !== undefined;
+  const full = hasFailed ? fullVolume(target) : undefined;
+  const judged = runResult({
+    schemaVersion: RUN_SCHEMA_VERSION,
+    kind: 'run',
+    id: `${startedAt.slice(0, 19).replaceAll(':', '-')}Z-${profile.name}-${seed}`,
+    startedAt,
+    command,
+    environment,
+    ...parts,
+    generator: { ...generator, ...(generator.saturated && { because: saturation.map(saturationEvidence) }) },
+    ...measuredPace(fitProfile(profile, options), parts, facts),
+    ...(full === undefined ? {} : { warnings: [{ code: VOLUME_FULL, text: full.message }, ...parts.warnings] }),
+    ...definedOf({ disk, knee }),
+    ...(Object.keys(facts).length === 0 ? {} : { facts }),
+  });
+  const fault = faultOf(judged);
+  return fault === undefined ? judged : { ...judged, warnings: [...(judged.warnings ?? []), fault] };
+}

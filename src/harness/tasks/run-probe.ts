@@ -1,0 +1,53 @@
+/** Measures a volume, and has it judged. */
+import { OperationError } from '../../common/base/errors.ts';
+import { probeResult } from '../assemble/probe.ts';
+import {
+  measureProbe,
+  probedDirectory,
+  type ProbeEnvironment,
+  type ProbeOptions,
+  type ProbeProgress,
+} from '../probe/index.ts';
+import type { Probe } from '../results/run/index.ts';
+
+export type JudgedEnvironment = Omit<ProbeEnvironment, 'onPartial'> & {
+  readonly onPartial?: ((soFar: Probe) => void) | undefined;
+};
+
+export async function runProbe(
+  options: ProbeOptions,
+  { onPartial, ...environment }: JudgedEnvironment,
+): Promise<Probe> {
+  const measured = await measureProbe(options, {
+    ...environment,
+    onPartial: onPartial && ((soFar) => onPartial(probeResult(soFar))),
+  });
+  return probeResult(measured);
+}
+
+/**
+ * Probes the volumes one after another, because volumes often share a controller, a network or burst credits. All paths are checked
+ * before the first probe. A signal ends the rest. With `onFailure`, the others are still probed after a path has failed.
+ */
+export async function runProbes(
+  paths: readonly string[],
+  options: Omit<ProbeOptions, 'path'>,
+  environment: Omit<JudgedEnvironment, 'onProgress'> & {
+    readonly onProgress?: (progress: ProbeProgress, pathIndex: number) => void;
+  },
+  onFailure?: (error: OperationError) => void,
+): Promise<Probe[]> {
+  for (const path of paths) probedDirectory(path);
+  const probes: Probe[] = [];
+  for (const [i, path] of paths.entries()) {
+    if (i > 0 && environment.signal?.aborted === true) break;
+    const onProgress = (progress: ProbeProgress): void => environment.onProgress?.(progress, i);
+    try {
+      probes.push(await runProbe({ ...options, path }, { ...environment, onProgress }));
+    } catch (error) {
+      if (onFailure === undefined || !(error instanceof OperationError)) throw error;
+      onFailure(error);
+    }
+  }
+  return probes;
+}

@@ -1,0 +1,156 @@
+/** The rulings of a gate in words. */
+import { shellWord } from '../../common/base/shell.ts';
+import type { Decision, MetricRuling } from '../judge/gate/decide.ts';
+import type { DiskRuling } from '../judge/gate/disk-noise.ts';
+import type { Fault, FaultRuling } from '../judge/gate/faults.ts';
+import { metricOf, type Unit } from '../judge/gate/metrics.ts';
+import type { NextStep } from '../judge/gate/next-step.ts';
+import { FIGURES } from '../judge/gate/run-figures.ts';
+import type { PairedMetric } from '../judge/gate/worse.ts';
+import type { GateDocument, MetricResult } from '../results/gate.ts';
+import { countOf, formatBytes, formatMs, formatNumber, formatRate, formatShare } from '../results/run/index.ts';
+import { worded, type Wording } from './wording.ts';
+
+export const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
+  ms: formatMs,
+  us: (us) => formatMs(us / 1_000),
+  bytes: formatBytes,
+  perS: formatRate,
+  share: formatShare,
+  count: formatNumber,
+};
+
+/** `key`: a metric of a gate, or the path of a figure in a run. */
+export function shownMetric(key: string): { name: string; unit: Unit; format: (value: number) => string } {
+  const { name, unit } = FIGURES.find(({ path }) => path === key) ?? metricOf(key);
+  return { name, unit, format: FORMATS[unit] };
+}
+
+export function changeText(ratio: number): string {
+  const percent = formatNumber(Math.round(Math.abs(ratio - 1) * 1000) / 10);
+  return `${percent === '0' ? '' : ratio < 1 ? '-' : '+'}${percent}%`;
+}
+
+type Ratio = Pick<MetricResult, 'verdict' | 'ratio' | 'interval' | 'worseIn' | 'worstRatio'>;
+
+/** `undecided`: the words for `inconclusive`. */
+export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, undecided: string): string {
+  const { name, smallestEffect, limitMs } = metric;
+  const worse = `${limitMs === undefined ? '' : `both over ${formatMs(limitMs)} and `}worse by more than ${formatShare(smallestEffect)}`;
+  if (found.worseIn !== undefined) {
+    const end = found.verdict === 'fail' ? '' : ', which is too few to decide';
+    return `${name}: up to ${formatNumber(found.worstRatio!)} × worse than the baseline in ${countOf(found.worseIn, 'pair')}${end}.`;
+  }
+  const meaning = { fail: worse, pass: `not ${worse}`, inconclusive: undecided }[found.verdict];
+  return `${name}: ${formatNumber(found.ratio!)} × the baseline (${found.interval!.map(formatNumber).join(' to ')}), ${meaning}.`;
+}
+
+const METRIC: Wording<MetricRuling, string> = {
+  'no-ratio'({ metric, baseline, candidate }) {
+    const { name, format } = shownMetric(metric);
+    const [before, after] = [baseline, candidate].map((one) => (one === undefined ? 'not measured' : format(one)));
+    return `${name}: ${before} for the baseline, ${after} for the candidate.`;
+  },
+  generator: ({ metric }) => `${metricOf(metric).name}: the load generator was the bottleneck.`,
+  rounds({ metric, baseline, candidate, worseIn, pairs }) {
+    const { name, format } = shownMetric(metric);
+    return `${name}: ${format(baseline!)} for the baseline, ${format(candidate!)} for the candidate, which was over its limit in ${worseIn} of ${countOf(pairs, 'round')}.`;
+  },
+  ratio(result) {
+    const { metric, pairs, doubt, noise = 0, ruledOut, smallestEffect } = result;
+    const undecided =
+      doubt === 'noise'
+        ? `undecided after ${pairs} pairs that vary by ${formatShare(noise)}`
+        : `too few pairs to decide (${pairs})`;
+    return ratioText({ ...metricOf(metric), smallestEffect: ruledOut ?? smallestEffect! }, result, undecided);
+  },
+};
+
+function diskClause(disk: DiskRuling): string {
+  if (disk.id === 'unprobed') {
+    return 'The disk was not probed, because a side is a running cluster or the sides use different disks';
+  }
+  const few = `${countOf(disk.probes, 'disk probe')} ${disk.probes === 1 ? 'is' : 'are'} too few to tell whether the disk was steady`;
+  const finding = { 'few-probes': few, steady: 'The disk was steady', noisy: 'The disk was noisy' }[disk.id];
+  return `${finding}: a sync took ${formatMs(disk.fastMs)} to ${formatMs(disk.slowMs)}`;
+}
+
+type WordedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
+
+/** A fault that counts against the candidate becomes a result, and any other a note. */
+export function wordedDecision({ verdict, results, faults, disk }: Decision, pairs: number): WordedDecision {
+  const texts = faults.map(wordedFault);
+  const notes = texts.filter((one) => one.verdict === 'pass').map(({ text }) => text);
+  const problems = texts
+    .filter((one) => one.verdict !== 'pass')
+    .map((one): MetricResult => ({ metric: 'candidate', action: 'fail', pairs, ...one }));
+  const stored = results.map((ruling): MetricResult => {
+    const { id: _id, doubt: _doubt, ...figures } = ruling;
+    return { ...figures, text: worded(METRIC, ruling, undefined) };
+  });
+  const moved = disk.moved !== undefined && { moved: disk.moved };
+  return {
+    verdict,
+    results: [...problems, ...stored],
+    notes,
+    disk: { verdict: disk.verdict, ...moved, text: `${diskClause(disk)}.` },
+  };
+}
+
+const FAULT: Wording<Fault, string> = {
+  'bad-backup': ({ message }) => `cannot use the backup: ${message}`,
+  'no-start': ({ message }) => `does not start: ${message}`,
+  'no-service': ({ message }) => `does not serve the load: ${message}`,
+  ended: ({ message }) => `ended during the load: ${message}`,
+  'wrong-answer': ({ message }) => `gave a wrong answer: ${message}`,
+  'failed-requests': ({ failed, scheduled, errorCodes }) =>
+    `failed ${failed} of ${scheduled} requests: ${errorCodes.join(', ') || 'not sent'}`,
+  stall: ({ member, measured }) => `stalled: a WAL fsync or commit of ${member} took over ${formatMs(measured)}`,
+  unsafe: ({ writes, syncs }) =>
+    `is unsafe: it acknowledged ${countOf(writes, 'write')} with ${countOf(syncs, 'sync')} of its log, so a power failure can lose writes`,
+  election: () => 'lost its leader under load',
+};
+
+/** Follows "The candidate". */
+export function faultText(fault: Fault): string {
+  return worded(FAULT, fault, undefined);
+}
+
+export function wordedFault(ruling: FaultRuling): Pick<MetricResult, 'verdict' | 'text'> {
+  if (ruling.id === 'cut-short') return { verdict: ruling.verdict, text: 'The gate was cut short.' };
+  if (ruling.id === 'not-run') {
+    const missing = ruling.stage === 'pairs' ? 'pair' : 'round with three members';
+    return { verdict: ruling.verdict, text: `No ${missing} could be measured.` };
+  }
+  const { verdict, last, own, others } = ruling;
+  const counts = last.kind === 'broken' ? '' : ` (candidate: ${countOf(own, 'time')}, baseline: ${others})`;
+  return { verdict, text: `The ${last.side} ${faultText(last)}${counts}` };
+}
+
+const STEP: Wording<NextStep, string> = {
+  'run-again': () => 'Run the gate again',
+  look: () => 'Look at it: this metric only warns',
+  bisect: ({ profile }) =>
+    `To find the commit, let git bisect run this gate with ${profile === undefined ? '' : `--profile ${shellWord(profile)} `}--bisect`,
+  generator: () => 'Use more --generators on a machine with more CPUs, or set action: warn in --rules',
+  'one-sided': () => 'Set up both sides alike, or set action: off in --rules',
+  quieter: () => 'Use a quieter machine, or set a wider margin in --rules',
+  longer: ({ minutes, profile }) =>
+    `Measure longer: ${profile === undefined ? '' : `--profile ${profile} `}--time-budget ${minutes}m`,
+};
+
+const MOST_KEYS = 4;
+
+/** `changes`: what the sides differ in, if they are the same program. There is no commit to find then. */
+export function nextStepText(step: NextStep, changes?: readonly string[]): string {
+  const text = step.id === 'bisect' && changes ? sameProgramText(changes) : worded(STEP, step, undefined);
+  if (step.id === 'longer') return text;
+  const { metrics } = step;
+  return `${text} (for ${metrics.length > MOST_KEYS ? countOf(metrics.length, 'metric') : metrics.join(', ')})`;
+}
+
+function sameProgramText(changes: readonly string[]): string {
+  if (changes.length === 0) return 'Both sides are the same, so this is a false alarm: raise smallestEffect in --rules';
+  const remedy = changes.length === 1 ? 'undo that change' : 'gate one change at a time';
+  return `The sides differ only in ${changes.join(', ')}: ${remedy}, or accept the cost`;
+}

@@ -1,0 +1,31 @@
+/** Next steps that repeat a load with other options. They are whole commands, so they work whichever command prints them. */
+import { type OptionChanges, withOptions } from '../../../common/base/shell.ts';
+import type { MeasuredRun } from '../../results/run/index.ts';
+
+type Repeated = Pick<MeasuredRun, 'command' | 'target' | 'durationS'>;
+
+interface Step {
+  readonly text: string;
+  readonly options: OptionChanges;
+}
+
+/** Assumed: caches and the first compaction have settled by then. */
+const STEADY_AFTER_S = 60;
+
+export const STEPS = {
+  // Only `run` sends from other machines, and only to a cluster that they can reach.
+  strongerGenerator: ({ command, target }) =>
+    target.kind === 'endpoints' && /^etcdmark run (?!.*--(hosts|kubernetes)\b)/.test(command)
+      ? { text: 'Send the load from other machines', options: { '--hosts': 'HOST,HOST', '--generators': false } }
+      : { text: 'Run it on a machine with more CPUs', options: {} },
+  longer: ({ durationS }) => ({
+    text: 'Run longer',
+    options: { '--duration': `${Math.max(STEADY_AFTER_S, 2 * Math.round(durationS))}s` },
+  }),
+  realEtcd: () => ({ text: 'To measure etcd itself', options: { '--etcd': 'etcd', '--disk-model': false } }),
+} satisfies Record<string, (run: Repeated) => Step>;
+
+export function nextStep(name: keyof typeof STEPS, run: Repeated): string {
+  const { text, options }: Step = STEPS[name](run);
+  return `${text}: ${withOptions(run.command, { '--report': false, ...options })}`;
+}

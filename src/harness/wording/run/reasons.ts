@@ -1,0 +1,152 @@
+/** The reasons of a run's verdict in words. */
+import { definedOf } from '../../../common/base/defined.ts';
+import { checksOf } from '../../judge/disk/stored.ts';
+import type { Excuse } from '../../judge/run/excuses.ts';
+import type { RunRuling } from '../../judge/run/reasons.ts';
+import { besideLimit, countOf, formatCount, formatMs, formatQuantity, formatShare } from '../../results/run/index.ts';
+import { fullVolumeText, type MeasuredRun, type Probe, type Reason, type Threshold } from '../../results/run/index.ts';
+import { capitalized, percentileOf, wrongAnswers } from '../../results/run/index.ts';
+import { checkNames, checkRow, MORE_CPUS, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
+import { shortageWords, unsafeWords, wordedCheck } from '../disk-checks.ts';
+import { worded, type Wording } from '../wording.ts';
+
+export const NOTHING_MEASURED = 'Nothing was measured.';
+
+/** A reason has a row, a note, or both. Its text is made of them. */
+type Words = Partial<Reason>;
+
+const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
+  'nothing-measured': () => ({ note: NOTHING_MEASURED }),
+  'cut-short': (_, { warnings }) => {
+    const why = warnings?.find(({ code }) => code === 'cut-short')?.text ?? 'the run was cut short';
+    return { note: `${capitalized(why)}; the report covers what was measured until then.` };
+  },
+  'volume-full': (_, run) => ({ note: `This load says nothing about the target, because ${fullVolumeText(run)}.` }),
+  audit: ({ verdict }, { audit }) => ({
+    note:
+      verdict === 'pass'
+        ? `The final audit found all ${formatCount(audit!.acknowledgedWrites)} acknowledged writes.`
+        : `The target gave a wrong answer: ${wrongAnswers(audit!)[0]!.replace(/\.+$/, '')}.`,
+  }),
+  probe: (_, { disk }) => probeWords(disk!),
+  'modelled-fault': ({ verdict }, { target }) => ({
+    note: `The real disk failed: ${target.diskModelFault!.text}.${verdict === 'fail' ? '' : ' To judge it for this load, probe it with --profile.'}`,
+  }),
+  'unsafe-volume': ({ unsafe }) => ({ note: `${unsafeWords(unsafe).text}.`, next: unsafeWords(unsafe).next }),
+  'member-disk': ({ check }, { target }) => {
+    const { id, source: _source, text, ...figures } = wordedCheck(check, { hasLinks: target.links !== undefined });
+    const [row, doubt] = [checkRow(check), figures.because && ` is inconclusive, because ${figures.because}.`];
+    return {
+      ...figures,
+      name: checkNames(id).name,
+      row,
+      text: `${text}.${doubt ? ` That${doubt}` : ''}`,
+      ...(doubt && { note: row.name + doubt }),
+    };
+  },
+  limit: ({ threshold, measured, excuse }, run) => ({
+    row: limitRow(threshold, measured),
+    ...excuseWords(excuse, run),
+  }),
+  elections: ({ measured, excuse }, run) => {
+    const { note, next } = excuseWords(excuse, run);
+    return {
+      note: `The cluster had ${countOf(measured, 'unplanned leader election')}.${note ? ` ${note}` : ''}`,
+      next,
+    };
+  },
+  'metrics-end': ({ members }) => ({ note: `The metrics of ${members.join(', ')} end before the run does.` }),
+  'no-metrics': ({ members }, { target }) => ({
+    note: target.isBehindProxy
+      ? "The endpoint is etcd's grpc-proxy, which hides the members and their disks. Add the address of one member to --endpoints."
+      : `There are no disk metrics of ${members.join(', ') || 'the members'}.${target.kind === 'endpoints' ? ' Give the address of their metrics with --metrics-endpoints.' : ''}`,
+  }),
+};
+
+export function wordedReason(ruling: RunRuling, run: MeasuredRun): Reason {
+  const { metric, verdict, doubt } = ruling;
+  const words = worded(REASONS, ruling, run);
+  const text = [words.row && `${rowText(words.row)}.`, words.note].filter(Boolean).join(' ');
+  return { metric, verdict, text, ...definedOf({ doubt, ...words }) };
+}
+
+function probeWords(probe: Probe): Words {
+  const checks = checksOf(probe);
+  const check = probe.verdict === 'pass' ? checks.find(({ id }) => id === 'wal-fsync')! : checks[0];
+  const opening = {
+    pass: `The disk under ${probe.path} passed its probe`,
+    fail: `The disk under ${probe.path} ${checkNames(check.id).fault}`,
+    inconclusive: `The probe of ${probe.path} is inconclusive, because ${check.because}`,
+  }[probe.verdict];
+  return { note: `${opening}. ${check.text}.`, next: probe.next };
+}
+
+const EXCUSES: Wording<Excuse, string, MeasuredRun> = {
+  'short-of-cpu': ({ shortage }) =>
+    `${capitalized(shortageWords(shortage).because)}: ${shortageWords(shortage).detail}.`,
+  'shared-disk': (_, { target }) => `${sharedDiskText(target.members)}.`,
+  'late-generator': ({ measured }) =>
+    `The load generator was up to ${formatMs(measured)} late (p99), so the target may have met the limit.`,
+  'only-generator-slow': () =>
+    'The members answered other reads quickly meanwhile, so the target may have met its limits.',
+  'generator-at-limit': (_, { generator: { because = [] } }) =>
+    `The load generator was at its limit${because.length === 0 ? '' : ` (${because.map(({ text }) => text).join('; ')})`}, so the target may manage this rate.`,
+};
+
+function excuseWords(excuse: Excuse | undefined, run: MeasuredRun): Words {
+  if (excuse === undefined) return {};
+  const own = excuse.id === 'short-of-cpu' ? shortageWords(excuse.shortage).next : undefined;
+  const next = own ?? remedyText(excuse.doubt, { hasLinks: run.target.links !== undefined }) ?? MORE_CPUS;
+  return { note: worded(EXCUSES, excuse, run), next };
+}
+
+const COMPARISONS = { '<': 'below', '<=': 'at most', '>': 'above', '>=': 'at least', '=': 'exactly' };
+
+function limitRow(
+  { metric, comparison, value, unit }: Threshold,
+  measured: number | undefined,
+): NonNullable<Reason['row']> {
+  const inUnit = unit ?? (/Ms\.[\w.]+$/.test(metric) ? 'ms' : undefined);
+  const format = (figure: number): string =>
+    metric.endsWith('Share') ? formatShare(figure) : formatQuantity(figure, inUnit);
+  return {
+    name: metricName(metric),
+    value: measured === undefined ? 'not measured' : besideLimit(measured, value, format),
+    limit: `must be ${COMPARISONS[comparison]} ${format(value)}`,
+  };
+}
+
+/** The name of a figure for people, or its path if it has none. */
+export function metricName(path: string): string {
+  const [, scope, figure = ''] = /^(total|operations\..+?)\.(\w+Ms\.[\w.]+|\w+)$/.exec(path) ?? [];
+  const name = FIGURE_NAMES[figure] ?? percentileName(figure);
+  if (scope === undefined || name === undefined) return path;
+  return scope === 'total' ? name : `${name} of ${scope.slice('operations.'.length)}`;
+}
+
+function percentileName(figure: string): string | undefined {
+  const [, kind, name = ''] = /^(response|service)Ms\.(.+)$/.exec(figure) ?? [];
+  const percentile = percentileOf(name);
+  return percentile === undefined ? undefined : `${capitalized(kind!)} time p${percentile}`;
+}
+
+const FIGURE_NAMES: Readonly<Record<string, string>> = {
+  completedShare: 'Completed requests',
+  errorShare: 'Failed requests',
+  errors: 'Errors',
+  skipped: 'Requests never sent',
+  ratePerS: 'Throughput',
+  ...timeNames('response'),
+  ...timeNames('service'),
+};
+
+function timeNames(kind: string): Record<string, string> {
+  return {
+    [`${kind}Ms.max`]: `Longest ${kind} time`,
+    [`${kind}Ms.stdDev`]: `Standard deviation of the ${kind} time`,
+  };
+}
+
+export function withNext({ text, next }: Pick<Reason, 'text' | 'next'>): string {
+  return next === undefined ? text : `${text} ${next}`;
+}

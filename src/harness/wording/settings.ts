@@ -1,0 +1,183 @@
+/** Advice on the settings of etcd in words. */
+import { definedOf } from '../../common/base/defined.ts';
+import type { CapacityAdvice, CapacityGround, QuotaNeed } from '../judge/capacity.ts';
+import type { Timed } from '../judge/evidence.ts';
+import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
+import type { Distance, TimeoutAdvice, TimeoutGround, TimeoutNeed } from '../judge/timeouts.ts';
+import {
+  capitalized,
+  countOf,
+  formatBytes,
+  formatCount,
+  formatMs,
+  formatNumber,
+  formatSeconds,
+  type Evidence,
+  type Recommendation,
+} from '../results/run/index.ts';
+import { quotaCost, quotaReason, quotaSources } from './quota.ts';
+import { worded, type Wording } from './wording.ts';
+
+const { apiserverCompaction, quotaMax, retentionDefault, snapshotCount, snapshotIntervalMin } = DEFAULT_THRESHOLDS;
+const { electionPerHeartbeat, electionPerRtt, heartbeatPerRttMin } = DEFAULT_THRESHOLDS;
+
+type Advice = TimeoutAdvice | CapacityAdvice;
+type Ground = TimeoutGround | CapacityGround;
+
+export function recommendation(advice: Advice): Recommendation {
+  const { id, answer, current, recommended, because } = advice;
+  const { cost, ...own } = worded(SETTINGS, advice, undefined);
+  const need = 'need' in advice && { value: advice.need.needed, because: worded(NEEDS, advice.need, undefined) };
+  return {
+    setting: id,
+    flag: `--${id}`,
+    ...own,
+    current,
+    ...(need && { need }),
+    answer,
+    recommended,
+    because: because.map(wordedEvidence),
+    ...definedOf({ settle: recommended === null ? settleText(because[0]!) : undefined, cost }),
+  };
+}
+
+const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' | 'cases'>> = {
+  'heartbeat-interval': (advice) => timeout(advice),
+  'election-timeout': (advice) => ({
+    ...timeout(advice, failoverText),
+    ...(advice.recommended !== null && {
+      cost: leaderLossText(Number(advice.recommended)),
+    }),
+  }),
+  'quota-backend-bytes': ({ recommended }) => ({
+    unit: 'bytes',
+    source: quotaMax.source,
+    cost: quotaCost(Number(recommended)),
+  }),
+  'auto-compaction-retention': ({ isByRevision }) => ({
+    unit: isByRevision ? 'revisions' : 'duration',
+    source: `${apiserverCompaction.source}; ${retentionDefault.source}`,
+  }),
+  'snapshot-count': () => ({ unit: 'entries', source: snapshotCount.source }),
+};
+
+function timeout(
+  advice: TimeoutAdvice,
+  cost?: (ms: number) => string,
+): Pick<Recommendation, 'unit' | 'source' | 'cases'> {
+  const cases = advice.cases?.map(({ distance, recommended }) => ({
+    when: DISTANCES[distance](formatMs(DEFAULT_THRESHOLDS[distance].value)),
+    recommended,
+    ...(cost && { cost: cost(recommended) }),
+  }));
+  return { unit: 'ms', source: heartbeatPerRttMin.source, ...definedOf({ cases }) };
+}
+
+const DISTANCES: Readonly<Record<Distance, (rtt: string) => string>> = {
+  rttInOneZone: (rtt) => `one zone (under ${rtt})`,
+  rttAcrossZones: (rtt) => `several zones (to ${rtt})`,
+  rttAcrossRegions: (rtt) => `several regions (${rtt})`,
+};
+
+/** Followers wait for a random time between one and two election timeouts before they elect a new leader. */
+export function failoverText(electionMs: number): string {
+  return `${formatMs(electionMs)} to ${formatMs(2 * electionMs)}`;
+}
+
+/** Source: etcd's ReqTimeout in server/config/config.go, which is this plus two election timeouts. */
+const REQUEST_TIMEOUT_MS = 5_000;
+
+export function leaderLossText(electionMs: number): string {
+  const hangMs = REQUEST_TIMEOUT_MS + 2 * electionMs;
+  return `A lost leader is usually replaced after ${failoverText(electionMs)}. A write that was on its way to it can hang for ${formatMs(hangMs)}`;
+}
+
+function settleText(unknown: Ground): string {
+  switch (unknown.id) {
+    case 'no-count':
+      return 'Check the members’ command line. The default is 10,000 in etcd 3.6 and 100,000 before';
+    case 'local-peers':
+      return `The measured round trips were not used, because all peers are on this machine. Name a member on another one: etcdmark probe --peer OTHER-MEMBER:${unknown.port}`;
+    default:
+      return 'To measure the round trip, run on one member: etcdmark probe --peer OTHER-MEMBER:2380';
+  }
+}
+
+const NEEDS: Wording<TimeoutNeed | QuotaNeed, string> = {
+  'assumed-rtt': ({ measured }) => `enough for a round trip of ${formatMs(measured)}; yours was not measured`,
+  rtt: ({ measured }) => `the round trip is ${formatMs(measured)}`,
+  'no-rtt': () => 'the round trip was not measured',
+  default: ({ measured }) => `etcd’s default ${measured > 0 ? 'outlasts the longest sync' : 'is enough'}`,
+  'round-trips': ({ measured }) => `${electionPerRtt.value} round trips of ${formatMs(measured)}`,
+  heartbeats: ({ measured }) => `${electionPerHeartbeat.value} heartbeats of ${formatMs(measured)}`,
+  stall: ({ measured }) => `to outlast a sync of ${formatMs(measured)}; fix the disk first`,
+  quota: ({ advice }) => quotaReason(advice),
+};
+
+/** The grounds whose figure is stored beside the text. */
+const FIGURES: Readonly<Partial<Record<Ground['id'], Pick<Evidence, 'metric' | 'unit'>>>> = {
+  'probed-p99': { metric: 'disk.walFsyncMs.p99', unit: 'ms' },
+  'members-p99': { metric: 'server.walFsyncMs.p99', unit: 'ms' },
+  'probed-longest': { metric: 'disk.walFsyncMs.max', unit: 'ms' },
+  'members-longest': { metric: 'server.walFsyncMs.max', unit: 'ms' },
+  rtt: { metric: 'facts.peerRtt.meanMs', unit: 'ms' },
+  'probed-rtt': { metric: 'peers.requestMs.mean', unit: 'ms' },
+  'planned-quota': { metric: 'facts.plannedQuotaBytes', unit: 'bytes' },
+  'lasting-load': { unit: 'bytes' },
+  'present-size': { metric: 'server.dbSizeBytes', unit: 'bytes' },
+  'write-rate': { metric: 'total.ratePerS', unit: '/s' },
+};
+
+export function wordedEvidence(ground: Ground): Evidence {
+  const { metric, unit } = FIGURES[ground.id] ?? {};
+  const { measured: value } = ground;
+  return { text: worded(GROUNDS, ground, undefined), ...(unit !== undefined && definedOf({ metric, value, unit })) };
+}
+
+const ORIGINS: Readonly<Record<(Timed & { id: 'rtt' })['origin'], string>> = {
+  links: 'from --link-rtt-ms',
+  flag: 'from --peer-rtt-ms',
+  probe: 'measured from here',
+  metric: 'from the members’ metrics',
+  reads: 'from reads that the leader confirmed',
+};
+const INTERPOLATED = ' (interpolated between histogram buckets)';
+const NO_NETWORK = 'on this machine, so their round trip does not show the network between the members';
+
+const GROUNDS: Wording<Ground, string> = {
+  'probed-p99': ({ measured, samples, path }) =>
+    `fdatasync p99 ${formatMs(measured)} over ${countOf(samples, 'sample')} on ${path}`,
+  'members-p99': ({ measured, diskModel, isInterpolated }) =>
+    `WAL fsync p99 ${formatMs(measured)}, ${diskModel === undefined ? ORIGINS.metric : `on the simulated disk ${diskModel}`}${isInterpolated ? INTERPOLATED : ''}`,
+  'probed-longest': ({ measured, path }) => `A sync on ${path} took ${formatMs(measured)}`,
+  'members-longest': ({ measured }) => `A WAL fsync took up to ${formatMs(measured)}`,
+  'fix-disk': () => 'Fix the slow disk first: longer timeouts hide the problem and delay every failover',
+  rtt: ({ measured, origin, isInterpolated }) =>
+    `Mean peer round trip ${formatMs(measured)}, ${ORIGINS[origin]}${isInterpolated ? INTERPOLATED : ''}`,
+  'probed-rtt': ({ address, rtt, peers }) =>
+    `Mean round trip ${formatMs(rtt.meanMs)}, p99 ${formatMs(rtt.p99Ms ?? rtt.meanMs)} over ${countOf(rtt.samples ?? 0, 'sample')} to ${address}${peers === 1 ? '' : `, the farthest of ${peers} peers`}`,
+  'one-member': () => 'A cluster of one member has no peer round trip',
+  'one-machine': () => `All members run ${NO_NETWORK}`,
+  'local-peers': () => `All peers are ${NO_NETWORK}`,
+  'no-rtt': () => 'The peer round trip was not measured',
+  heartbeat: ({ measured }) => `Heartbeat interval of ${formatMs(measured)}`,
+
+  quota: ({ advice }) => [capitalized(quotaReason(advice)), quotaSources(advice)].filter(Boolean).join('. '),
+  'planned-quota': ({ measured }) => `The plan for your cluster needs a quota of ${formatBytes(measured)}`,
+  'present-size': ({ measured }) => `The database has ${formatBytes(measured)} now`,
+  'lasting-load': ({ measured }) =>
+    `If the load of this test never ended, the database would have about ${formatBytes(measured)}`,
+
+  'apiserver-compacts': () => `kube-apiserver compacts the history every ${formatSeconds(apiserverCompaction.value)}`,
+  'without-kubernetes': () =>
+    `Only an etcd without Kubernetes needs this setting; ${formatSeconds(retentionDefault.value)} is usual`,
+
+  'no-count': () => 'etcd’s API does not report the present value',
+  'write-rate': ({ measured }) =>
+    `At ${formatNumber(measured)} writes per second, ${formatCount(snapshotCount.value)} entries are reached in ${formatSeconds(snapshotCount.value / measured)}`,
+  'short-log': () => 'The log in memory is already short',
+  'trims-log': () => 'From etcd 3.6 on, a lower value saves no memory',
+  'frequent-snapshots': () =>
+    `A lower value would cause a snapshot more often than every ${formatSeconds(snapshotIntervalMin.value)}`,
+  'long-log': ({ measured }) => `etcd keeps up to ${formatCount(measured)} entries in memory between snapshots`,
+};

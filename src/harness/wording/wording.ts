@@ -1,0 +1,14 @@
+/** A table with the words for each code of the judge. The compiler asks for an entry when a rule gets a new code. */
+import type { Ruling } from '../judge/ruling.ts';
+
+export type Wording<Of extends Ruling, Words, Context = void> = {
+  readonly [Id in Of['id']]: (ruling: Of & { readonly id: Id }, context: Context) => Words;
+};
+
+export function worded<Of extends Ruling, Words, Context>(
+  table: Wording<Of, Words, Context>,
+  ruling: Of,
+  context: Context,
+): Words {
+  return table[ruling.id as Of['id']](ruling, context);
+}

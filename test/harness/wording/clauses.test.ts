@@ -1,0 +1,22 @@
+/** The short texts about disk models and trials. */
+import { expect, it } from 'vitest';
+import { findDiskModel } from '../../../src/common/disk-models/index.ts';
+import { judgeModel } from '../../../src/harness/judge/disk-models.ts';
+import { fitText } from '../../../src/harness/wording/disk-models.ts';
+import { missText } from '../../../src/harness/wording/load.ts';
+
+it.each([
+  ['gp3', 'fitted'],
+  ['azure-premium-v2', 'probably fast enough'],
+  ['azure-p30', 'probably too slow'],
+  ['nvme-plp', 'class'],
+  ['nvme-consumer', '0.24 to 11.7 ms'],
+])('says of %s: %s', (name, text) => {
+  expect(fitText(judgeModel(findDiskModel(name)))).toContain(text);
+});
+
+it('says why a rate was not held', () => {
+  const reason = { metric: 'total.errors', verdict: 'fail', text: 'One request failed.' } as const;
+  expect(missText({ reason, limit: 'generator', isLowerBound: true })).toBe('the load generator was at its limit');
+  expect(missText({ reason, limit: 'etcd', isLowerBound: false })).toBe('one request failed');
+});

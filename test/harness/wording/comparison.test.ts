@@ -1,0 +1,103 @@
+import { expect, it } from 'vitest';
+import { historyComparison, pairComparison } from '../../../src/harness/assemble/comparison.ts';
+import { compareStored } from '../../../src/harness/judge/gate/compare.ts';
+import { compareWithHistory } from '../../../src/harness/judge/gate/newest.ts';
+import { historyOf } from '../../../src/harness/report/history.ts';
+import { render } from '../../../src/harness/report/index.ts';
+import { noiseText } from '../../../src/harness/wording/comparison.ts';
+import type { Run } from '../../../src/harness/results/run/index.ts';
+import { markdownOf, pageOf } from '../../support/reports.ts';
+import { buildRun } from '../../support/run-builder.ts';
+import { type Change, member, night, NIGHTS, RUN, same, total } from '../judge/gate/runs.ts';
+
+const compare = (...runs: Run[]) => pairComparison(compareStored(runs));
+const inPairs = (before: Change, after: Change, count = 6) =>
+  compare(...NIGHTS.slice(0, count).flatMap((run) => [before(run), after(run)]));
+const texts = ({ reasons }: { reasons: readonly { text: string }[] }): string =>
+  reasons.map(({ text }) => text).join('\n');
+const target =
+  (fields: Partial<Run['target']>): Change =>
+  (run) => ({ ...run, target: { ...run.target, ...fields } });
+
+it('tells the change of each figure, and the error rates of so few pairs', () => {
+  const { responseMs } = RUN.total;
+  const slower = inPairs(same, total({ responseMs: { ...responseMs, p99: 1.5 * responseMs.p99! } }));
+  expect(texts(slower)).toContain('Response time p99: 1.5 × the baseline (1.5 to 1.5), worse by more than 10%.');
+  expect(texts(slower)).toContain('6 pairs, the error rate is at most 4.69%');
+  expect(slower.errorRates).toEqual({ falseAlarms: 3 / 64, missed: 0.05 });
+  expect(slower).not.toHaveProperty('notes');
+});
+
+it('asks for enough pairs', () => {
+  expect(texts(inPairs(same, same, 1))).toContain('at least five pairs');
+  expect(texts(inPairs(same, same, 4))).toContain('measured in 4 pairs; at least 5 pairs are needed');
+});
+
+const times = { restoreS: 1, startS: 1, compactS: 1, defragmentS: 1, defragmentedBytes: 1, listedObjects: 1 };
+const snapshot = { sizeBytes: 1024, revision: 7, hash: 'ab', ...times };
+
+it.each<[string, Change]>([
+  [
+    `processor: ${RUN.environment.cpu} and Other`,
+    (run) => ({ ...run, environment: { ...run.environment, cpu: 'Other' } }),
+  ],
+  ['disk model: unknown and gp3', target({ diskModel: 'gp3' })],
+  ['use of TLS: none and TLS', target({ tls: true })],
+  ['round trip of the links: none and 40 ms', target({ links: { rttMs: 40 } })],
+  ['backup: none and 1 KiB at revision 7 (hash ab)', target({ snapshot })],
+  ['cluster: the default and 300 nodes', (run) => ({ ...run, cluster: { nodes: 300 } })],
+  ['duration: 3 s and 4 s', (run) => ({ ...run, durationS: 4 })],
+])('names a difference in the %s', (difference, change) => {
+  expect(texts(inPairs(same, change))).toBe(`The runs differ in the ${difference}.`);
+});
+
+it('names the slow member, also if it is no regression', () => {
+  const slow: Change = (run) => member(70)(member(1)(run));
+  expect(inPairs(same, slow).reasons[0]!.text).toMatch(/of m2: .*candidate 6 of 6, baseline 0 of 6/);
+  expect(inPairs(slow, slow).reasons[0]!.text).toMatch(/^As in the baseline: .*of m2/);
+});
+
+it('says which earlier runs counted, and by how much the newest differs', () => {
+  const history = [...NIGHTS.map((_, i) => night(i + 1, 100)), night(21, 100, { partial: true })];
+  const { baseline, notes, reasons } = historyComparison(compareWithHistory(history, night(22, 150)));
+  expect(baseline).toMatch(/^20 earlier runs since 1 March 2026/);
+  expect(notes).toEqual([expect.stringMatching(/^Left out: 1 run /)]);
+  expect(reasons.find(({ verdict }) => verdict === 'fail')).toEqual({
+    verdict: 'fail',
+    text: 'CPU time per request: 150 µs; 20 earlier runs had 100 µs to 100 µs. That is worse than their spread explains.',
+    change: { name: 'CPU time per request', ratio: 1.5 },
+  });
+});
+
+it('tells the speed and the noise of the machine', () => {
+  const notes = [1.4, 0.7].map((slowdown) => ({ id: 'other-speed', slowdown }) as const);
+  const { notes: said } = historyComparison({ ...compareWithHistory(NIGHTS, night(21)), notes });
+  expect(said!.join()).toMatch(/1\.40 times as slow.*1\.43 times as fast/);
+  expect(noiseText({ id: 'drift', beforeMs: 1.6, afterMs: 1 })).toContain('1.6 ms before the run, and 1 ms after');
+});
+
+it('escapes names from the runs in every form', async () => {
+  const hostile = buildRun({ durationS: 2, name: '<img src=x>|\u001b[2J' });
+  const comparison = compare(hostile, hostile);
+  expect(await pageOf(comparison)).not.toContain('<img src=x>');
+  expect(await markdownOf(comparison)).not.toContain('<img');
+  expect(await render(comparison, 'text', { color: false, width: 80 })).not.toContain('\u001b');
+});
+
+const LIMITED = {
+  ...RUN.profile,
+  thresholds: [{ metric: 'total.responseMs.p99', comparison: '<' as const, value: 1 }],
+};
+
+it('takes no side in an inconclusive comparison, and marks what is over a limit', async () => {
+  const text = await render(compare(night(1), night(2, 50, { profile: LIMITED })), 'text');
+  expect(text).toMatch(/^\? INCONCLUSIVE +These runs do not show whether the candidate is better or worse/);
+  expect(text).toMatch(/Response time p99 +! .* 1 ms\n/);
+});
+
+it('marks the limit and inconclusive runs in a trend, and says how many results it needs', async () => {
+  const history = historyOf([...NIGHTS.slice(0, 5), night(6, 100, { profile: LIMITED, verdict: 'inconclusive' })]);
+  const page = await render(history, 'html');
+  for (const text of ['that takes 9', 'limit of <span', 'the result was inconclusive', '>?</text>'])
+    expect(page).toContain(text);
+});

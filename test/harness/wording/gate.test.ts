@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { decide } from '../../../src/harness/judge/gate/decide.ts';
+import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
+import type { NextStep } from '../../../src/harness/judge/gate/next-step.ts';
+import { nextStepText, wordedDecision } from '../../../src/harness/wording/gate.ts';
+
+function undecided(length: number) {
+  const pairs = Array.from({ length }, (_, i) => ({
+    baseline: { writeP50Ms: 2 },
+    candidate: { writeP50Ms: i % 2 ? 1 : 5 },
+    diskMs: i % 2 ? 2 : 3,
+  }));
+  return wordedDecision(decide({ pairs }, defaultRules()), length);
+}
+
+it('names the noise of an undecided metric and of the disk, and stores no codes', () => {
+  const { results, disk } = undecided(10);
+  expect(disk).toEqual({ verdict: 'inconclusive', moved: 0.5, text: 'The disk was noisy: a sync took 2 ms to 3 ms.' });
+  expect(results[0]!.text).toMatch(/, undecided after 10 pairs that vary by 84.8%\.$/);
+  expect(Object.keys(results[0]!).filter((key) => key === 'id' || key === 'doubt')).toEqual([]);
+  expect(undecided(9).disk.text).toMatch(/^9 disk probes are too few/);
+});
+
+it.each<[NextStep, RegExp]>([
+  [{ id: 'bisect', metrics: ['a', 'b'], profile: 'my load' }, /--profile 'my load' --bisect \(for a, b\)$/],
+  [{ id: 'quieter', metrics: ['a', 'b', 'c', 'd', 'e'], profile: undefined }, /quieter .*\(for 5 metrics\)$/],
+  [{ id: 'longer', minutes: 20 }, /--time-budget 20m$/],
+])('words the step %j', (step, text) => {
+  expect(nextStepText(step)).toMatch(text);
+});

@@ -1,0 +1,87 @@
+/** The sentences of a probe and of its checks. */
+import { expect, it } from 'vitest';
+import { fioResults } from '../../../src/harness/assemble/fio.ts';
+import { worstProbe } from '../../../src/harness/assemble/probe.ts';
+import { judgeDisk } from '../../../src/harness/judge/disk/checks.ts';
+import type { Window } from '../../../src/harness/judge/disk/windows.ts';
+import { wordedCheck } from '../../../src/harness/wording/disk-checks.ts';
+import { emptyLatency, type Probe } from '../../../src/harness/results/run/index.ts';
+import { facts, judged, observed, traitsOf } from '../judge/disk/observations.ts';
+import { bucketed, exactly, timed } from '../judge/loaded.ts';
+
+const worded = (window: Window) => wordedCheck(judgeDisk([window])[0]!);
+const slow = (count: number): Partial<Probe> => ({ walFsyncMs: timed(1000, count, 30) });
+const fast = { ...traitsOf(1), backendCommitMs: timed(600, 0, 0) };
+const fewIops = { backendCommitMs: timed(600, 100, 40), ...traitsOf(1, 1, 1e8, 3000) };
+
+it.each([
+  [timed(200, 3, 60), 'there are too few samples'],
+  [timed(1000, 11, 60), '1.1% of the samples are slow, too close to the 1% allowed'],
+  [bucketed({ 2: 989, 16: 11 }), 'up to 1.1% of the samples are slow, too close to the 1% allowed'],
+  [bucketed({ 2: 970, 16: 30 }), 'the limit lies inside a bucket of etcd’s histogram'],
+  [emptyLatency(), 'not everything was measured'],
+])('says why a p99 is inconclusive: %#', (walFsyncMs, because) => {
+  expect(worded({ walFsyncMs }).because).toBe(because);
+});
+
+it.each<[Window, string]>([
+  [
+    { member: 'b', fromS: 300, toS: 600, walFsyncMs: timed(3000, 90, 12) },
+    'WAL fsync p99 of b from 5 min to 10 min: 12 ms (must be below 10 ms)',
+  ],
+  [{ backendCommitMs: timed(600, 60, 40) }, 'Backend commit p99: 40 ms (should be below 25 ms)'],
+])('gives the figure of a check, its limit, and where it was: %#', (window, text) => {
+  expect(worded(window).text).toBe(text);
+});
+
+it.each<[string, RegExp, Partial<Probe>]>([
+  ['a pass', /^To catch rarer stalls: --duration 30m$/, fast],
+  ['a pass without commits', /^Commits .* not tested\. To test them: etcdmark probe \/var\/lib\/etcd$/, {}],
+  ['slow syncs', /^Use a disk with faster syncs/, { ...slow(100), ...traitsOf(6) }],
+  ['a minute near the limit', /^To decide, probe for longer: --duration 5m$/, slow(11)],
+  ['five minutes of that', /^It has no reserve .* Use a faster disk/, { ...slow(11), durationS: 300 }],
+  ['slow commits', /^For faster commits, raise the IOPS of the volume/, fewIops],
+  [
+    'those on a small volume',
+    /^Use a larger volume\. For faster commits/,
+    { ...fewIops, database: { sizeBytes: 1e8, quotaBytes: 2e9, roomBytes: 1e9, isGiven: false } },
+  ],
+])('names the next step after %s', (_, next, changes) => {
+  expect(judged(changes).next).toMatch(next);
+});
+
+it.each<[Partial<Probe>, RegExp]>([
+  [{ ...slow(100), ...traitsOf(5.1) }, /^even a small sync alone takes 5.1 ms$/],
+  [{ ...slow(100), ...traitsOf(4, 9) }, /^the disk needs 5 ms to wake up after a pause$/],
+  [{ ...slow(100), ...traitsOf(4, 4, 29e6) }, /writes only 27.7 MiB\/s$/],
+  [fewIops, /^commits write scattered pages, and at the 3,000 IOPS/],
+])('gives the figure of a cause: %#', (changes, cause) => {
+  expect(judged(changes).cause).toMatch(cause);
+});
+
+it('names the mount option to remove', () => {
+  const mounted = { ...facts('sata-ssd'), mount: { filesystem: 'ext4', options: ['rw', 'barrier=0'] } };
+  const { next, warnings } = judged({}, { observations: observed('sata-ssd', { facts: mounted }) });
+  expect(next).toContain('Remove barrier=0');
+  expect(warnings).toMatchObject([{ isUnsafe: true, next }]);
+});
+
+it('names the error of a job of fio, and a count of syncs that is only a bound', () => {
+  const job = { name: 'a', version: 'fio-3.33', error: 28, syncs: { percentiles: [{ level: 99, ms: 4 }] } };
+  const [error, origin] = fioResults([job], 'f', { name: 'etcd', p99Ms: 10, source: 'etcd' })[0]!.warnings;
+  expect(error!.text).toContain('no space left');
+  expect(origin!.text).toContain('lower bound');
+});
+
+it('lets the worst of several results stand for all', () => {
+  const probe = judged();
+  const worst = worstProbe([probe, { ...probe, path: 'second', verdict: 'fail' }]);
+  expect(worst).toMatchObject({ path: 'second', verdict: 'fail' });
+  expect(worst.warnings.at(-1)?.text).toContain('/var/lib/etcd: pass');
+  expect(worstProbe([probe])).toBe(probe);
+});
+
+it('lets the slowest of equal results stand for all', () => {
+  const probes = [2, 4, 3].map((ms) => ({ ...judged(), walFsyncMs: exactly(ms) }));
+  expect(worstProbe(probes).walFsyncMs.p99).toBe(4);
+});

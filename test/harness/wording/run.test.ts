@@ -1,0 +1,132 @@
+/** The sentences of a run. The tests of its rules know only codes and figures. */
+import { describe, expect, it } from 'vitest';
+import { runHeadline } from '../../../src/harness/report/describe/run-answer.ts';
+import { render, renderText } from '../../../src/harness/report/index.ts';
+import { runResult } from '../../../src/harness/assemble/run.ts';
+import { type Run, type Threshold, VOLUME_FULL } from '../../../src/harness/results/run/index.ts';
+import { upgraded } from '../../../src/harness/store/upgrade.ts';
+import { expectGolden } from '../../support/golden.ts';
+import { buildProbe, CLEAN_AUDIT } from '../../support/run-builder.ts';
+import { recorded, without } from '../judge/diagnosis/recorded-runs.ts';
+import { bucketed, type Changes, crowded, exactly, loaded } from '../judge/loaded.ts';
+
+const limit = (metric: string, comparison: Threshold['comparison'], value: number): Changes => ({
+  profile: { thresholds: [{ metric, comparison, value }] },
+});
+const p99 = (ms: number): Changes => ({
+  ...limit('total.responseMs.p99', '<', 150),
+  total: { responseMs: exactly(ms) },
+});
+const syncs = (counts: Record<number, number>): Changes => ({ server: { walFsyncMs: bucketed(counts) } });
+const disk = buildProbe({ samples: 100 });
+
+const RUNS: Record<string, Run> = {
+  'nothing measured': loaded({ total: { scheduled: 0 } }),
+  'a slow probe': loaded({ disk: buildProbe({ medianMs: 30, samples: 200 }) }),
+  'a lost write': loaded({ audit: { ...CLEAN_AUDIT, lostWrites: 1, violations: ['key k lost'] } }),
+  'cut short': loaded({
+    partial: true,
+    warnings: [{ code: 'cut-short', text: 'the run was cut short: m1: it has no leader' }],
+  }),
+  'a full volume': loaded({ warnings: [{ code: VOLUME_FULL, text: 'the volume ran full (1 MiB free in /data)' }] }),
+  'just over a limit': loaded(p99(150.3)),
+  'a figure that was not measured': loaded(limit('knee.maxRatePerS', '>', 1)),
+  'a limit without a unit': loaded(limit('total.serviceMs.stdDev', '>', 10_000)),
+  'a late generator': loaded({ ...p99(151), generator: { scheduleLagMs: exactly(2) } }),
+  'a generator at its limit': loaded({
+    ...limit('total.ratePerS', '>', 2000),
+    generator: { saturated: true, because: [{ text: 'a generator process used 98% of a CPU' }] },
+  }),
+  'slow syncs': loaded(syncs({ 32: 1000 })),
+  'slow syncs while short of CPU': crowded(syncs({ 1: 980, 32: 20 })),
+  'syncs in the bucket of the limit': loaded({ disk, ...syncs({ 16: 1000 }) }),
+  'syncs near the limit': loaded({ disk, ...syncs({ 1: 989, 16: 10, 32: 1 }) }),
+  'a stall': loaded(syncs({ 1: 999, 2048: 1 })),
+  'commits that warn': loaded({ server: { backendCommitMs: bucketed({ 64: 100 }) } }),
+  'commits that fail': loaded({ server: { backendCommitMs: bucketed({ 256: 100 }) } }),
+  'no metrics': loaded({ target: { kind: 'endpoints' }, ...syncs({}) }),
+  'refused writes': loaded({
+    target: { kind: 'endpoints', settings: { quotaBackendBytes: 2 ** 31 } },
+    server: { dbSizeBytes: 2 ** 31, dbInUseBytes: 2 ** 31 },
+    total: { errors: 100, errorsByCode: { RESOURCE_EXHAUSTED: 100 } },
+  }),
+  'two members': loaded({ target: { kind: 'endpoints', members: 2 } }),
+  'four members': loaded({ target: { kind: 'endpoints', members: 4 } }),
+  'the bundled cluster': loaded({ target: { kind: 'bundled' } }),
+};
+
+it('words each reason and finding', () => {
+  const all = Object.entries(RUNS).flatMap(([name, measured]) => {
+    const { reasons, findings } = runResult(measured);
+    const told = reasons!.filter(({ verdict }) => verdict !== 'pass');
+    return [
+      `# ${name}`,
+      ...told.map(({ verdict, text, next = '' }) => `${verdict}: ${text} ${next}`),
+      ...findings.flatMap(({ severity, title, text }) => (severity === 'good' ? [] : `- ${title}. ${text}`)),
+      '',
+    ];
+  });
+  expectGolden('wording/run-reasons.txt', all.map((line) => line.trimEnd()).join('\n'));
+});
+
+it.each([
+  ['leader-disk', /^Move the data of \S+ to a faster disk/],
+  ['follower-disks', /^Move the data of \S+ and \S+ to a faster disk/],
+  ['links', /^Move the members closer/],
+  ['cpu-limit', /^Remove the CPU limit of/],
+  ['generator', /^Give the load generator more CPU/],
+  ['quota', /--etcd-flag=--quota-backend-bytes=\d+$/],
+  ['lists', /^Let clients read less/],
+])('the first step for the recorded cause %s is its remedy', (name, step) => {
+  expect(runResult(recorded(name)).cause?.steps[0]).toMatch(step);
+});
+
+it('says first that a disk was simulated, and how far its model can be trusted', () => {
+  const target = { kind: 'bundled', diskModel: 'io2', diskModelConfidence: 'low' } as const;
+  const run = runResult(loaded({ target, ...syncs({ 32: 1000 }) }));
+  expect(runHeadline(run)).toMatch(/^On the simulated disk io2 \(a model from promises/);
+  expect(JSON.stringify(run.findings)).not.toContain('valid for etcd');
+});
+
+const textOf = (run: Run): string => renderText(runResult(run)).replace(/\s+/g, ' ');
+
+describe('the report', () => {
+  it('gives the cause in its first sentence, then its remedy, then a row for each limit', () => {
+    expect(textOf(recorded('cpu-limit'))).toMatch(
+      /^✗ FAIL The target misses a limit under the load of event-flood \(\S+\), because \S+ gets too little CPU time\. What to do: remove the CPU limit .* ✗ Response time p99 [\d.]+ s must be below 50 ms .* ✓ Errors 0 /,
+    );
+  });
+
+  it('keeps other advice out of the answer', () => {
+    const run = recorded('links');
+    const [answer, rest] = textOf({ ...run, target: { ...run.target, members: 4 } }).split('Other advice');
+    expect([answer, rest].map((part) => part!.includes('4 members tolerate'))).toEqual([false, true]);
+  });
+
+  it('explains a run of an earlier release, without the findings that contradict that', () => {
+    const { cause: _cause, ...run } = without(recorded('leader-disk'), /^(ping|read|answer|idle)|LongestOver/);
+    const finding = { code: 'bottleneck-unknown', severity: 'unknown', text: '', because: [], source: '' } as const;
+    const text = renderText(
+      upgraded({ ...run, findings: [{ ...finding, because: [], title: 'The metrics are missing' }] }),
+    );
+    expect(text).toMatch(/because\s+the\s+disk\s+of/);
+    expect(text).not.toMatch(/metrics are missing/);
+  });
+
+  it('draws where the time went only if requests were slow, and says what was not measured', async () => {
+    const page = (run: Run): Promise<string> => render(runResult(run), 'html');
+    expect(await page(without(recorded('links'), /^cpu/))).toContain('Waiting for a CPU · not measured');
+    expect(await page(recorded('none'))).not.toContain('Where the time went');
+  });
+});
+
+it('has one first step for a disk that several members share', () => {
+  const { cause } = runResult(loaded({ ...p99(200), ...syncs({ 64: 1000 }), target: { kind: 'etcd', members: 3 } }));
+  expect(cause).toMatchObject({
+    because: 'the disk is too slow for the 3 members that share it',
+    steps: [
+      'Run this again with --members 1.',
+      expect.stringMatching(/^If one member misses the limit too, move the data/),
+    ],
+  });
+});

@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+import { runRecommendations } from '../../../src/harness/assemble/advice.ts';
+import type { Facts, Run } from '../../../src/harness/results/run/index.ts';
+import { bundled, GIB, remote, rtt, slowDisk, withSettings } from '../judge/advised.ts';
+
+const worded = (run: Run, name: string, facts: Facts = {}) =>
+  runRecommendations({ run, facts }).find(({ setting }) => setting === name)!;
+
+it.each(['heartbeat-interval', 'election-timeout'])('names the command that would decide the %s', (name) => {
+  for (const run of [bundled, remote, { ...remote, target: { ...remote.target, members: 1 } }]) {
+    expect(worded(run, name).settle).toMatch(/probe --peer/);
+  }
+});
+
+it('states the cost of a longer election timeout, also for each network', () => {
+  expect(worded(remote, 'election-timeout', rtt(230)).cost).toMatch(/2\.3 s to 4\.6 s/);
+  expect(worded(remote, 'election-timeout').cases![2]).toEqual({
+    when: 'several regions (130 ms)',
+    recommended: 1300,
+    cost: '1.3 s to 2.6 s',
+  });
+});
+
+it.each<[string, RegExp, Run, Facts?]>([
+  ['election-timeout', /fdatasync p99 .*\nFix the slow disk first/, { ...remote, disk: slowDisk }],
+  ['quota-backend-bytes', /etcd recommends no more/, remote, { plannedQuotaBytes: 10 * GIB }],
+  [
+    'quota-backend-bytes',
+    /operators were not measured.*\nIf the load .* never ended.* 3 GiB/,
+    bundled,
+    { expectedDbBytes: 3 * GIB },
+  ],
+  ['auto-compaction-retention', /compacts the history every 5 min\n.*needs this setting; 60 min/, remote],
+  ['snapshot-count', /^etcd keeps up to 100,000 entries.*\n.*reached in/, withSettings(remote, { snapshotCount: 1e5 })],
+])('explains the %s with %s', (name, words, run, facts) => {
+  const texts = worded(run, name, facts).because.map(({ text }) => text);
+  expect(texts.join('\n')).toMatch(words);
+});
