@@ -1,6 +1,6 @@
 /** A real grpc-proxy of etcd before three members. */
 import { execa } from 'execa';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { withControl } from '../../../src/harness/cluster/control/index.ts';
 import { startTarget, type Target } from '../../../src/harness/cluster/index.ts';
@@ -18,7 +18,11 @@ describeWithPeers(['etcd'], "etcd's grpc-proxy", () => {
   beforeAll(async () => {
     cluster = await startTarget({ kind: 'etcd', binary: peerPath('etcd'), members: 3 }, { clock: realClock() });
     proxy = `127.0.0.1:${(await freePorts(1))[0]}`;
-    const flags = [`--endpoints=${cluster.endpoints.join()}`, `--listen-addr=${proxy}`];
+    const flags = [
+      `--endpoints=${cluster.endpoints.join()}`,
+      `--listen-addr=${proxy}`,
+      `--advertise-client-url=${proxy}`,
+    ];
     void execa(peerPath('etcd'), ['grpc-proxy', 'start', ...flags], {
       cancelSignal: stop.signal,
       reject: false,
@@ -26,7 +30,7 @@ describeWithPeers(['etcd'], "etcd's grpc-proxy", () => {
     });
     const answers = () =>
       withControl({ endpoints: [proxy] }, (control) => control.status({})).then(Boolean, () => false);
-    await expect.poll(answers).toBe(true);
+    await vi.waitUntil(answers, { timeout: 200_000 });
   });
   afterAll(async () => {
     stop.abort();

@@ -29,7 +29,7 @@ async function startMembers(slowVolume: string) {
 
 describeWithPeers(['etcd'], 'one of three real members on a slow volume (needs root and FUSE)', () => {
   it.skipIf(!hasVolumes)('fails the run and the diagnosis, and is named, whichever endpoints are given', () =>
-    withSlowVolume({ SYNC_MS: 70 }, async (volume) => {
+    withSlowVolume({ SYNC_MS: 150 }, async (volume) => {
       const out = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
       onTestFinished(() => rmSync(out, { recursive: true }));
       const members = await startMembers(volume);

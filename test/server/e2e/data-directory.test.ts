@@ -22,10 +22,10 @@ async function serve(directory: string, hasFlock: boolean) {
   });
   const kill = async () => void (member.kill('SIGKILL'), await member);
   onTestFinished(kill);
-  for await (const line of member.iterable({ from: 'stderr' })) {
-    if (line.includes('ready to serve client requests')) return { isServing: true, kill };
-  }
-  return { isServing: false, kill };
+  const ready = new Promise<boolean>((resolve) =>
+    member.stderr.on('data', (text) => String(text).includes('ready to serve client requests') && resolve(true)),
+  );
+  return { isServing: await Promise.race([ready, member.then(() => false)]), kill };
 }
 
 it.each([true, false])(

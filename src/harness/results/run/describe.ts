@@ -8,7 +8,8 @@ import type { Run, MeasuredRun } from './run.ts';
 /** Names the target, and other machines that sent the load. The bundled cluster must never be mistaken for etcd. */
 export function targetText(run: Run): string {
   const { kind, version, members, diskModel, tls } = run.target;
-  const count = countOf(members, 'member') + (tls ? ' with TLS' : '');
+  const count =
+    (run.target.isBehindProxy ? 'behind a grpc-proxy' : countOf(members, 'member')) + (tls ? ' with TLS' : '');
   const model = diskModel === undefined ? '' : `, modelled disk ${diskModel}`;
   switch (kind) {
     case 'bundled':
