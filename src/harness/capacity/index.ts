@@ -14,14 +14,11 @@ export {
   type Size,
 } from './cluster.ts';
 export { PODS_PER_NODE } from '../workload/index.ts';
-export { chosenIn, plannedSize, presentIn, verdictOf } from '../judge/plan/chosen.ts';
 export type { Candidate } from './disks.ts';
-export type { Contents, Estimate, Offer, Plan } from '../results/plan.ts';
 export type { Input } from './estimate.ts';
 export type { GivenObjects } from './given-objects.ts';
 export { USUAL_HORIZON } from './order.ts';
 export { plannedNeeds } from './acceptance.ts';
-export { DRIVE_YEARS } from '../judge/plan/machine.ts';
 export { computePlan, todaysLoad, usualQuotaBytes, type PlanOptions } from './plan.ts';
 export { onUsualCluster } from './loads.ts';
 export { trendOf, withTrend } from './from-history.ts';

@@ -11,7 +11,6 @@
 export { serveAgent } from './agent.ts';
 export type { Agent, FleetEnvironment, StartedAgents } from './channel.ts';
 export { printedClassJobs, yamlOf, type ClaimOptions } from './class-manifest.ts';
-export { classesDocument, fleetDocument, type FleetLimits } from '../assemble/fleet.ts';
 export type { Fleet, FleetHost } from '../results/fleet.ts';
 export { generatorsOn } from './generators.ts';
 export type { KubernetesOptions } from './job.ts';

@@ -1,5 +1,5 @@
 /** Which quota a database needs, and which one to set. */
-import { QUOTA_REASONS } from '../results/plan.ts';
+import type { QUOTA_REASONS } from '../results/plan.ts';
 import { quotaWithin } from './disk/volume.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 

@@ -5,7 +5,7 @@
 import type { z } from 'zod';
 import { OperationError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
-import { StepSchema, RunbookSchema } from '../results/runbook.ts';
+import type { StepSchema, RunbookSchema } from '../results/runbook.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
 
 export type Action =

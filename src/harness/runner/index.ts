@@ -11,7 +11,6 @@
  */
 export { assertActionsAllowed } from './actions.ts';
 export { calibrate } from './calibrate.ts';
-export { lengthS, MOST_TRIALS, searchKnee } from '../tasks/knee.ts';
 export { objectiveOf, parseSlo, withObjective } from './objective.ts';
 export { gateProfileNames, loadProfile, loadWhenSet, mistakesIn, profileNames, profileText } from '../profiles/load.ts';
 export { fillDatabase, withCompaction, withRoomFor } from './fill.ts';

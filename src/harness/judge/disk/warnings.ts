@@ -42,6 +42,8 @@ export interface Observations {
 
 interface WarningRule {
   readonly applies: (seen: Observations) => unknown;
+  /** A figure that the observations do not have as they stand. */
+  readonly measure?: (seen: Observations) => number;
   readonly doubt?: Omit<Doubt, 'code'>;
   /** An explanation is not among the things to do. A remark is about what nobody can change. */
   readonly role?: 'explanation' | 'remark';
@@ -104,6 +106,7 @@ const WARNINGS = {
   'live-etcd-stalled': {
     doubt: { checks: ['stall'], rulesOut: ['pass'] },
     applies: (seen) => longestLiveMs(seen) >= stallLimitMs(),
+    measure: longestLiveMs,
   },
   swap: { applies: ({ facts }) => facts.host.swapBytes > 0 },
   'huge-pages': { applies: ({ facts }) => facts.host.transparentHugePages === 'always' },
@@ -117,7 +120,9 @@ export type ProbeWarning = Ruling<keyof typeof WARNINGS>;
 const RULES = new Map<string, WarningRule>(Object.entries(WARNINGS));
 
 export function probeWarnings(seen: Observations): ProbeWarning[] {
-  return [...RULES].flatMap(([id, { applies }]) => (applies(seen) ? { id: id as ProbeWarning['id'] } : []));
+  return [...RULES].flatMap(([id, { applies, measure }]) =>
+    applies(seen) ? { id: id as ProbeWarning['id'], ...(measure && { measured: measure(seen) }) } : [],
+  );
 }
 
 export function warningRole(code: string): WarningRule['role'] {

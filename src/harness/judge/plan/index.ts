@@ -4,7 +4,7 @@
  * `felt.ts` puts the writes of a probe through the limits of a volume, and `need.ts` finds the least limits at which that passes the
  * checks of a disk. `fit.ts` holds a known disk against them.
  */
-export { bestOf, planVerdict, withoutPass } from './choice.ts';
+export { bestOf, withoutPass } from './choice.ts';
 export { feltOn, SYNC_MS, UNLIMITED_MS } from './felt.ts';
 export { growthFactor, isProbablySlow, judgeFit, lacksOf, mostGrowth, shortfalls, speedOf, speedUnder } from './fit.ts';
 export { isBeyond, KUBERNETES_MOST, MOST_DATABASE_BYTES, nearestLimit, untried } from './limits.ts';

@@ -1,5 +1,5 @@
 /** What makes a database smaller. */
-import { REMEDY_IDS } from '../../results/plan.ts';
+import type { REMEDY_IDS } from '../../results/plan.ts';
 import type { Ruling } from '../ruling.ts';
 
 /** Source: assumed; less than this share of the database, or so few bytes, are not worth a sentence. */
