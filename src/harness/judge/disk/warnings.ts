@@ -139,7 +139,7 @@ export function doubtsFor(codes: readonly string[]): Doubt[] {
   });
 }
 
-export function longestLiveMs({ live }: Observations): number {
+function longestLiveMs({ live }: Observations): number {
   return longestMs(live?.walFsyncMs, live?.backendCommitMs)?.[0] ?? 0;
 }
 
