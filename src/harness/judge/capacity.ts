@@ -14,7 +14,8 @@ export type CapacityGround =
   | Ruling<'quota', { advice: QuotaAdvice }>
   | Ruling<'write-rate' | 'long-log', { measured: number }>;
 
-export type QuotaNeed = Ruling<'quota', { needed: number; advice: QuotaAdvice }>;
+/** `loadBytes`: what the tested load would fill, if that decides. */
+export type QuotaNeed = Ruling<'quota', { needed: number; advice: QuotaAdvice; loadBytes?: number | undefined }>;
 
 type QuotaSetting = SettingAdvice<'quota-backend-bytes', CapacityGround> & { readonly need: QuotaNeed };
 
@@ -33,8 +34,10 @@ function quota({ run, facts }: Case): QuotaSetting {
   const quotaBytes = (target.fill ?? target).isQuotaRaised ? undefined : target.settings?.quotaBackendBytes;
   const { plannedQuotaBytes = 0, expectedDbBytes = 0, horizon } = facts;
   const fileBytes = (target.kind === 'endpoints' && server.dbSizeBytes) || 0;
+  const ofLoadBytes = horizon?.dbBytes ?? expectedDbBytes;
+  const ofPlanBytes = quotaFullShare.value * plannedQuotaBytes - 1;
   const advice = adviseQuota({
-    databaseBytes: Math.max(horizon?.dbBytes ?? expectedDbBytes, quotaFullShare.value * plannedQuotaBytes - 1),
+    databaseBytes: Math.max(ofLoadBytes, ofPlanBytes),
     isMeasured: fileBytes > 0 || (target.snapshot ?? cluster?.databaseBytes) !== undefined,
     volumeBytes: disk?.database?.roomBytes,
     fileBytes,
@@ -53,7 +56,12 @@ function quota({ run, facts }: Case): QuotaSetting {
     ...values,
     ...(isStuck && { answer: 'cannot tell' }),
     because: [{ id: 'quota', advice }, ...sizes.filter(({ measured }) => measured > 0)],
-    need: { id: 'quota', needed: advice.neededBytes, advice },
+    need: {
+      id: 'quota',
+      needed: advice.neededBytes,
+      advice,
+      loadBytes: ofLoadBytes > Math.max(ofPlanBytes, fileBytes) ? expectedDbBytes : undefined,
+    },
   };
 }
 

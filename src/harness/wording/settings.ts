@@ -111,7 +111,10 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed, string> = {
   'round-trips': ({ measured }) => `${electionPerRtt.value} round trips of ${formatMs(measured)}`,
   heartbeats: ({ measured }) => `${electionPerHeartbeat.value} heartbeats of ${formatMs(measured)}`,
   stall: ({ measured }) => `to outlast a sync of ${formatMs(measured)}; fix the disk first`,
-  quota: ({ advice }) => quotaReason(advice),
+  quota: ({ advice, loadBytes }) =>
+    loadBytes && advice.id === 'objects'
+      ? `this load would fill ${formatBytes(loadBytes)} if it never ended, and needs room to grow`
+      : quotaReason(advice),
 };
 
 /** The grounds whose figure is stored beside the text. */

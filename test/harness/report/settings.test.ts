@@ -48,7 +48,11 @@ it.each<[Settings, Facts, RegExp]>([
     { plannedQuotaBytes: 4 * GIB },
     /Raise the quota from 2 GiB to 4 GiB: the counted objects need 4 GiB/,
   ],
-  [{ quotaBackendBytes: 2 * GIB }, { expectedDbBytes: 5 * GIB }, /Raise the quota from 2 GiB to 8 GiB/],
+  [
+    { quotaBackendBytes: 2 * GIB },
+    { expectedDbBytes: 5 * GIB },
+    /Raise the quota from 2 GiB to 8 GiB: this load would fill 5 GiB/,
+  ],
   [
     { quotaBackendBytes: 8 * GIB },
     { expectedDbBytes: 20 * GIB },

@@ -44,7 +44,8 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
     ...assessmentSummary(result, recommendations),
     partial: runs.some((run) => run.partial),
   };
-  const actions = actionsFor(first, notYetSaid(findings, result.verdict, probe), recommendations);
+  // The short answer has its own block of settings.
+  const actions = actionsFor(first, notYetSaid(findings, result.verdict, probe), summary ? [] : recommendations);
   if (summary) {
     const titles = actions.map(({ title = '' }): Item => ({ mark: 'warning', text: title }));
     return answer({
