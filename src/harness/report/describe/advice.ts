@@ -2,6 +2,7 @@
 import { mustBeRaised } from '../../judge/settings.ts';
 import { isActionable } from '../../judge/index.ts';
 import {
+  capitalized,
   countOf,
   type Finding,
   formatMs,
@@ -94,9 +95,9 @@ export function settingChanges({ target }: Run, recommendations: readonly Recomm
       .filter((one) => mustBeRaised(one) || (one.answer === 'change' && target.kind === 'endpoints'))
       // The list may be cut, and with only a longer heartbeat etcd may not start.
       .sort((a, b) => Number(b.setting === 'election-timeout') - Number(a.setting === 'election-timeout'))
-      .map(({ flag, answer, recommended, unit, because }) => ({
+      .map(({ flag, answer, recommended, unit, because, need }) => ({
         title: `Set ${flag} to ${answer === 'change' && target.kind === 'endpoints' ? '' : 'at least '}${settingText(recommended, unit)}.`,
-        text: because[0]?.text ?? '',
+        text: unit === 'bytes' && need ? `${capitalized(need.because)}.` : (because[0]?.text ?? ''),
       }))
   );
 }
