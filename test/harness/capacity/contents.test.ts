@@ -98,7 +98,12 @@ describe('a backup', () => {
       namespace: { name: 'ci', bytes: 32 * versionBytes },
       writer: 'tekton',
     });
-    expect(namespaces.map(({ name, count }) => `${name} ${count}`)).toEqual(['ci 3', 'kube-system 1', 'other 40', 'dex 1']);
+    expect(namespaces.map(({ name, count }) => `${name} ${count}`)).toEqual([
+      'ci 3',
+      'kube-system 1',
+      'other 40',
+      'dex 1',
+    ]);
     expect(rewritten.slice(0, 2)).toMatchObject([
       { namespace: 'ci', name: 'build', writes: 32, writer: 'tekton' },
       { kind: 'leases', name: 'leader', writes: 100, writer: 'scheduler' },
