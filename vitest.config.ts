@@ -49,7 +49,7 @@ const SLOWEST = [
   'test/harness/backup/snapshot.long.test.ts',
   'test/harness/capacity/{published,routes}.long.test.ts',
   'test/harness/cli/completion.test.ts',
-  'test/harness/cli/{machines,own-process,your-cluster}.long.test.ts',
+  'test/harness/cli/{machines,own-process,unused-options,your-cluster}.long.test.ts',
   'test/harness/distributions/commands.long.test.ts',
   'test/harness/fleet/ssh.test.ts',
   'test/harness/gate/filled.long.test.ts',
@@ -57,7 +57,8 @@ const SLOWEST = [
   'test/harness/probe/own-mount.long.test.ts',
   'test/harness/runbook/{pasted,real-etcd}.long.test.ts',
   'test/harness/runner/live/slow-disk.test.ts',
-  'test/harness/runner/long-run.long.test.ts',
+  'test/harness/runner/{long-run,slow-member}.long.test.ts',
+  'test/released/new-results.long.test.ts',
 ];
 
 /** The long tests with `vi.mock`. Each needs a process of its own. */
