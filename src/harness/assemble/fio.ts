@@ -56,10 +56,7 @@ export function fioResults(
   });
 }
 
-export function warnings(
-  { syncs, writes }: FioJob,
-  { checks, obstacle, writesWaited, longestMs }: JudgedFio,
-): Warning[] {
+function warnings({ syncs, writes }: FioJob, { checks, obstacle, writesWaited, longestMs }: JudgedFio): Warning[] {
   const found: Warning[] = [];
   if (obstacle && checks[0]!.doubt === obstacle.id)
     found.push({ code: obstacle.id, text: obstacleText(obstacle), rulesOutVerdict: true });

@@ -12,9 +12,10 @@ export function probeResult(measured: MeasuredProbe): Probe {
   const { band, cause, secondsToDecide, uncounted } = judged;
   const checks = judged.checks.map((check) => wordedCheck(check, { durationFlag: duration.flag }));
   const { id, verdict, doubt, next } = checks[0]!;
+  const unsafe = knownUnsafe(observations);
   const warnings = [
     ...document.warnings,
-    ...judged.warnings.flatMap((warning) => wordedWarnings(warning, observations, knownUnsafe(observations))),
+    ...judged.warnings.flatMap((warning) => wordedWarnings(warning, observations, unsafe)),
     ...(uncounted ? [{ code: 'stall', text: `${checkText(uncounted)}. The fio test does not count that.` }] : []),
   ];
   return {

@@ -1,7 +1,7 @@
 /** A limit for the response time, as `--slo` takes it. */
 import { UsageError } from '../../common/base/errors.ts';
 import { DURATION_MS, parseQuantity } from '../../common/base/units.ts';
-import { percentileOf } from '../results/run/index.ts';
+import { firstResponseLimit, percentileOf, RESPONSE_METRIC } from '../results/run/index.ts';
 import type { Profile } from '../workload/index.ts';
 
 export interface Slo {
@@ -10,8 +10,6 @@ export interface Slo {
   readonly quantile: string;
   readonly limitMs: number;
 }
-
-const RESPONSE = 'total.responseMs.';
 
 /** Takes `p95<50ms`, and k6's `p(95)<50ms`. Throws UsageError. */
 export function parseSlo(text: string): Slo {
@@ -28,7 +26,7 @@ export function parseSlo(text: string): Slo {
 
 /** The profile with this objective in place of its own limit for the same percentile. */
 export function withObjective(profile: Profile, { text, quantile, limitMs }: Slo): Profile {
-  const metric = RESPONSE + quantile;
+  const metric = RESPONSE_METRIC + quantile;
   const others = profile.thresholds.filter((threshold) => threshold.metric !== metric);
   const objective = { metric, comparison: '<', value: limitMs, unit: 'ms', source: `--slo ${text}` } as const;
   return { ...profile, thresholds: [objective, ...others] };
@@ -36,10 +34,6 @@ export function withObjective(profile: Profile, { text, quantile, limitMs }: Slo
 
 /** The first limit that a profile has for a percentile of all its requests. */
 export function objectiveOf({ thresholds }: Profile): Slo | undefined {
-  const own = thresholds.find(
-    ({ metric, comparison }) => metric.startsWith(`${RESPONSE}p`) && comparison.startsWith('<'),
-  );
-  if (own === undefined) return undefined;
-  const quantile = own.metric.slice(RESPONSE.length);
-  return { text: `p${percentileOf(quantile)}<${own.value}ms`, quantile, limitMs: own.value };
+  const own = firstResponseLimit(thresholds);
+  return own && { text: `p${percentileOf(own.quantile)}<${own.limitMs}ms`, ...own };
 }

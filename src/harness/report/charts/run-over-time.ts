@@ -1,6 +1,7 @@
 import { combineLatencies, histogramFrom } from '../../results/histogram.ts';
 import { endOf, MOST_SERIES_POINTS } from '../../results/merged-series.ts';
 import {
+  firstResponseLimit,
   formatCount,
   formatMs,
   formatNumber,
@@ -123,16 +124,11 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
   });
 }
 
-const RESPONSE = 'total.responseMs.';
-
 /** Median, p99 and maximum of the response time in each second, with the events of the run. */
 export function latencyChart(run: Run, slices: Slices): Chart | undefined {
   if (!run.series.some((point) => isMeasured(point.responseMs))) return undefined;
-  const limit = run.profile.thresholds?.find(
-    ({ metric, comparison }) => metric.startsWith(`${RESPONSE}p`) && comparison.startsWith('<'),
-  );
-  const limitLabel =
-    limit && `limit of ${formatMs(limit.value)} for p${percentileOf(limit.metric.slice(RESPONSE.length))}`;
+  const limit = firstResponseLimit(run.profile.thresholds);
+  const limitLabel = limit && `limit of ${formatMs(limit.limitMs)} for p${percentileOf(limit.quantile)}`;
   return withMarks(eventMarks(run), spanOf(run.series), {
     title: 'Response time over time',
     caption: 'Response time starts when the schedule wanted the request sent. The latency axis is logarithmic.',
@@ -145,7 +141,7 @@ export function latencyChart(run: Run, slices: Slices): Chart | undefined {
         isMeasured(responseMs) ? LATENCY_LINES.map((series) => ({ t, series, ms: responseMs[series] })) : [],
       );
       const x = timeX(spanOf(run.series), width);
-      return [...warmupLayer(all), ...latencyLines({ labels: LATENCY_LINES, values, x, budgetMs: limit?.value })];
+      return [...warmupLayer(all), ...latencyLines({ labels: LATENCY_LINES, values, x, budgetMs: limit?.limitMs })];
     },
     table: sliceTable(slices, ['p50', 'p99', 'Max'], ({ responseMs }) =>
       LATENCY_LINES.map((key) => (isMeasured(responseMs) ? formatMs(responseMs[key]) : '–')),

@@ -118,13 +118,14 @@ export function probeNotes(probe: Probe): Item[] {
     (code === 'steal-time' && probe.verdict !== 'pass') ||
     code.startsWith('fio-') ||
     (rulesOutVerdict ?? isUnsafe ?? false);
-  const worded = checksOf(probe).filter((check) => check.verdict !== 'pass' && !hasRow(check));
+  const checks = checksOf(probe);
+  const worded = checks.filter((check) => check.verdict !== 'pass' && !hasRow(check));
   // The headline has the reason of the first check.
-  const excused = checksOf(probe)
+  const excused = checks
     .slice(1)
     .filter(
       ({ verdict, because, measured = 0, needed = Infinity, unit }) =>
-        verdict === 'inconclusive' && unit === 'ms' && measured >= needed && because !== checksOf(probe)[0].because,
+        verdict === 'inconclusive' && unit === 'ms' && measured >= needed && because !== checks[0].because,
     );
   return [
     ...excused.map(({ id, because }): Item => ({

@@ -2,7 +2,16 @@
 import { isMiss, loadReasons, loadVerdict } from '../../judge/index.ts';
 import { headroomSentence } from '../../wording/load.ts';
 import { NOTHING_MEASURED, withNext } from '../../wording/run/reasons.ts';
-import { clusterText, figureAt, formatBytes, formatMs, formatSeconds, percentileOf } from '../../results/run/index.ts';
+import {
+  clusterText,
+  figureAt,
+  firstResponseLimit,
+  formatBytes,
+  formatMs,
+  formatSeconds,
+  percentileOf,
+  RESPONSE_METRIC,
+} from '../../results/run/index.ts';
 import type { Reason, Run, RunCause } from '../../results/run/index.ts';
 import { type CheckRow, type Item, MARKS } from '../blocks.ts';
 import { joined, shareOf, shareOfCheck } from './parts.ts';
@@ -118,14 +127,12 @@ function handledText(run: Run): string {
 
 /** The figure that decides about a load, with its limit. */
 function responseText(run: Run): string {
-  const limit = run.profile.thresholds?.find(
-    ({ metric, comparison }) => metric.startsWith('total.responseMs.p') && comparison.startsWith('<'),
-  );
-  const metric = responseLimitMs(run) === undefined && limit ? limit.metric : 'total.responseMs.p99';
-  const measuredMs = figureAt(run, metric);
+  const limit = firstResponseLimit(run.profile.thresholds);
+  const quantile = responseLimitMs(run) === undefined && limit ? limit.quantile : 'p99';
+  const measuredMs = figureAt(run, RESPONSE_METRIC + quantile);
   if (measuredMs === undefined) return 'no request was measured';
-  const limitMs = responseLimitMs(run) ?? limit?.value;
-  const share = percentileOf(metric.slice('total.responseMs.'.length));
+  const limitMs = responseLimitMs(run) ?? limit?.limitMs;
+  const share = percentileOf(quantile);
   return `${share}% of requests took under ${formatMs(measuredMs)}${limitMs === undefined ? '' : `; the limit is ${formatMs(limitMs)}`}`;
 }
 

@@ -16,7 +16,7 @@ export { clusterField, clusterText, holdsForText, type StatedCluster } from './c
 export { formatInstant, targetText } from './describe.ts';
 export { SEVERITIES, type Evidence, type Finding, type Need, type Recommendation } from './advice.ts';
 export { figureAt } from './metric.ts';
-export { percentileOf } from './percentile.ts';
+export { firstResponseLimit, percentileOf, RESPONSE_METRIC } from './percentile.ts';
 export { faultOf, parseProbe, parseRun, serializeProbe, serializeRun } from './parse.ts';
 export { fullVolumeText, RUN_SCHEMA_VERSION, VOLUME_FULL, wrongAnswers } from './run.ts';
 export type * from './run.ts';

@@ -30,7 +30,7 @@ const TEXTS = {
   },
 } as const;
 
-export function isTalos({ members }: Members): boolean {
+function isTalos({ members }: Members): boolean {
   return members.some(({ distribution }) => distribution === 'talos');
 }
 
