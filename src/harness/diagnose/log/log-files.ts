@@ -65,7 +65,8 @@ async function filesInZip(given: string, opened: Zip[]): Promise<LogFile[]> {
     if (error instanceof UsageError) throw error;
     throw new UsageError(`${name} is a zip that is cut off or damaged (${errorMessage(error)}): save it again`);
   }
-  if (files.length === 0) throw new UsageError(`${name} is a zip without files`);
+  if (files.length === 0)
+    throw new UsageError(`${name} is a zip without files: give --log the logs, or a zip that holds them`);
   return files.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 

@@ -48,7 +48,9 @@ export class Writers {
         this.#all.push(writer);
       }
       if (writer.index >= MOST_WRITERS) {
-        throw new UsageError(`--log ${whence.file} makes over ${MOST_WRITERS} members: give the logs of one cluster`);
+        throw new UsageError(
+          `with --log ${whence.file}, the logs are of more than ${MOST_WRITERS} members: give the logs of one cluster`,
+        );
       }
       this.#current.set(key, writer);
     }
