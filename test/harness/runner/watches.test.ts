@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { supportsProgress } from '../../../src/harness/runner/watches.ts';
+import { loadProfile } from '../../../src/harness/profiles/load.ts';
+import type { Generator } from '../../../src/harness/runner/worker/generator.ts';
+import { auditWatches, caughtUpWatches, supportsProgress } from '../../../src/harness/runner/watches.ts';
+import { keyspaceOf, newLedger } from '../../../src/harness/workload/index.ts';
+import { ManualClock } from '../../support/manual-clock.ts';
 
 describe('supportsProgress', () => {
   it.each([
@@ -11,5 +15,33 @@ describe('supportsProgress', () => {
     ['3.7.1', true],
   ])('etcd %s: %s', (version, asks) => {
     expect(supportsProgress(version)).toBe(asks);
+  });
+});
+
+describe('a watch that is 60 events behind when the load ends', () => {
+  const keyspace = keyspaceOf(loadProfile('event-flood'), '/p', 1);
+  const ledger = newLedger();
+  for (let object = 0; object < 60; object++) ledger.acknowledged({ kind: 'create', space: 0, object }, object + 1);
+  const ledgers = [ledger.report()];
+
+  /** It gets one event a second, until it has `maxEvents`. */
+  async function audited(maxEvents: number) {
+    const clock = new ManualClock();
+    const watch = { name: 'w', key: '/p/events/', startRevision: 0, gaps: 0, disorders: 0, violations: [] };
+    const report = () => {
+      setImmediate(() => clock.advance(1_000));
+      const events = Math.min(maxEvents, clock.nowMs() / 1_000);
+      return Promise.resolve({ kind: 'watch', watches: [{ ...watch, events }], delivery: [] });
+    };
+    const last = await caughtUpWatches([{ report } as unknown as Generator], ledgers, keyspace, clock);
+    return { gaps: auditWatches(last!, ledgers, keyspace).gaps, waitedS: clock.nowMs() / 1_000 };
+  }
+
+  it('has lost nothing if it catches up slowly', async () => {
+    expect(await audited(60)).toEqual({ gaps: 0, waitedS: 60 });
+  });
+
+  it('has lost the rest if nothing more arrives for ten seconds', async () => {
+    expect(await audited(20)).toEqual({ gaps: 40, waitedS: 31 });
   });
 });
