@@ -89,6 +89,13 @@ describe('a green answer', () => {
     expect(evidence).toContain('Not seen: etcd on cp-2. Add its log.');
   });
 
+  it('names no time if only a kernel log has times', async () => {
+    const undated = etcdLog('cp-1', '{"level":"info","caller":"mvcc/index.go:214","msg":"compact tree index"}\n');
+    const alone = await fromFiles('log', zipOf([undated]));
+    expect(alone.text).toMatch(/^Nothing was wrong in what was saved\./);
+    expect((await fromFiles('log', zipOf([undated, dmesg('cp-1', 0)]))).text).toBe(alone.text);
+  });
+
   it('is never widened by input that cannot show a fault', () =>
     fc.assert(
       fc.asyncProperty(

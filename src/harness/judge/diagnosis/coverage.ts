@@ -6,7 +6,7 @@ import { sum } from '../../results/stats/index.ts';
 const MAX_SILENCE_S = 600;
 
 export interface Coverage {
-  /** The time of the member that was seen least. Undefined if no source has times. */
+  /** The time of the member that was seen least. Undefined if no log or metrics of etcd have times. */
   readonly eachS: number | undefined;
   /** Members of which only other programs tell. */
   readonly unseen: readonly string[];

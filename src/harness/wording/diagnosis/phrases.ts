@@ -58,7 +58,11 @@ export function changedText({ timeline, changes }: Case): string {
 }
 
 export function spanText({ durationS, observedS = durationS, isUndated }: Timeline): string {
-  return isUndated === true ? 'what was saved' : formatSeconds(Math.max(1, Math.round(observedS)));
+  return observedText(isUndated === true ? undefined : observedS);
+}
+
+export function observedText(observedS: number | undefined): string {
+  return observedS === undefined ? 'what was saved' : formatSeconds(Math.max(1, Math.round(observedS)));
 }
 
 /** `2025-03-04 10:00:14 UTC`. */

@@ -1,5 +1,4 @@
 /** The words if no cause was found. */
-import { definedOf } from '../../../common/base/defined.ts';
 import type { Case } from '../../judge/diagnosis/case.ts';
 import type { Silent } from '../../judge/diagnosis/causes/absence.ts';
 import type { Counter, Healthy, NoCause, Remedy } from '../../judge/diagnosis/without-cause.ts';
@@ -10,7 +9,7 @@ import { checkText } from '../disk-checks.ts';
 import { worded, type Wording } from '../wording.ts';
 import { clusterRunbook, localText } from './commands.ts';
 import { COMMIT_STEP } from './disk.ts';
-import { atText, namesText, present, quoteText, slowCallsText, spanText, syncTexts, timesText } from './phrases.ts';
+import { atText, namesText, observedText, present, quoteText, slowCallsText, spanText, syncTexts, timesText } from './phrases.ts';
 
 type Words = Pick<Answer, 'text' | 'evidence' | 'steps'>;
 
@@ -124,7 +123,7 @@ function healthy(found: Healthy, context: Case): Words {
   const seen = members.map(({ info }) => info.name).filter((name) => !coverage.unseen.includes(name));
   const where = unseenPeers.length + coverage.unseen.length === 0 ? '' : ` on ${namesText(seen)}`;
   const sentences = present([
-    `Nothing was wrong${where} in ${spanText({ ...timeline, ...definedOf({ observedS: coverage.eachS }) })}`,
+    `Nothing was wrong${where} in ${observedText(coverage.eachS)}`,
     endingText(found, context) ?? calmText(found, context),
     commitWarning && `But commits were slow. ${checkText(commitWarning)}`,
   ]);
@@ -155,9 +154,9 @@ function endingText({ stops }: Healthy, { timeline }: Case): string | undefined 
     : `The logs of ${members} end with a stop: check that they run again`;
 }
 
-function calmText({ syncUnderMs }: Healthy, { timeline, events }: Case): string {
+function calmText({ syncUnderMs, coverage }: Healthy, { events }: Case): string {
   const wasElected = ofKind(events, 'planned-election').length > 0;
   const leader = wasElected ? 'Leaders were elected only at a start or as planned' : 'The leader did not change';
   const syncs = syncUnderMs !== undefined && `99% of the WAL syncs took under ${formatMs(syncUnderMs)}`;
-  return present([timeline.isUndated !== true && leader, syncs]).join(', and ');
+  return present([coverage.eachS !== undefined && leader, syncs]).join(', and ');
 }
