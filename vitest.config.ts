@@ -137,6 +137,8 @@ export default defineConfig(({ mode }) => ({
         // Node.js would read these certificates at each of a thousand starts. Only an installation needs them, for the registry.
         env: ['short', 'long', 'slowest'].includes(mode) ? { NODE_EXTRA_CA_CERTS: '' } : {},
         pool: 'forks',
+        // With a worker on each CPU, threads that help to collect garbage only take turns with the tests.
+        execArgv: ['--min-semi-space-size=64', '--max-semi-space-size=64', '--no-parallel-scavenge'],
       },
     })),
   },

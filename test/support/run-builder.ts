@@ -45,8 +45,17 @@ const CLASSES = [
   { name: 'list', share: 0.05, medianFactor: 4 },
 ] as const;
 
+/** A run has tens of thousands of samples, and many tests ask for the same one. */
+const drawnRuns = new Map<string, Run>();
+
 /** By default, a healthy minute of `kubectl-apply-storm` on three bundled members. */
-export function buildRun(shape: RunShape = {}): Run {
+export function buildRun({ changes, ...shape }: RunShape = {}): Run {
+  const key = JSON.stringify(shape);
+  if (!drawnRuns.has(key)) drawnRuns.set(key, drawRun(shape));
+  return { ...structuredClone(drawnRuns.get(key)!), ...changes };
+}
+
+function drawRun(shape: Omit<RunShape, 'changes'>): Run {
   const random = seededRandom(shape.seed ?? 42);
   const durationS = shape.durationS ?? 60;
   const median = shape.fsyncMedianMs ?? 0.8;
@@ -125,7 +134,6 @@ export function buildRun(shape: RunShape = {}): Run {
     recommendations: [],
     events: [...events],
     series,
-    ...shape.changes,
   };
 }
 

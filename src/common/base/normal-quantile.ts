@@ -13,7 +13,7 @@ const D = [0.007784695709041462, 0.3224671290700398, 2.445134137142996, 3.754408
 
 /** The z with Φ(z) = p, for 0 < p < 1. The relative error is below 1.2e-9. */
 export function normalQuantile(p: number): number {
-  assert(p > 0 && p < 1, `normalQuantile(${p})`);
+  assert(p > 0 && p < 1, 'a probability must lie between 0 and 1');
   const low = 0.02425;
   if (p < low) return tailQuantile(Math.sqrt(-2 * Math.log(p)));
   if (p > 1 - low) return -tailQuantile(Math.sqrt(-2 * Math.log1p(-p)));

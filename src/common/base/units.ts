@@ -13,7 +13,10 @@ export interface Dimension {
 
 /** Each key holds the spellings of one unit. */
 function units(factors: Readonly<Record<string, number>>): Dimension['factorOf'] {
-  return (unit) => Object.entries(factors).find(([spellings]) => spellings.split(' ').includes(unit))?.[1];
+  const bySpelling = new Map(
+    Object.entries(factors).flatMap(([spellings, factor]) => spellings.split(' ').map((one) => [one, factor] as const)),
+  );
+  return (unit) => bySpelling.get(unit);
 }
 
 export const DURATION_MS: Dimension = {

@@ -23,6 +23,7 @@ import {
   speedOf,
   speedUnder,
 } from '../judge/plan/index.ts';
+import type { WriteLoad } from '../judge/plan/load.ts';
 import { firstTrue } from '../results/stats/index.ts';
 
 /** `given` is what its name fixes, as in `gp3:100GiB`. Only a disk that was named has it. */
@@ -35,7 +36,7 @@ const GIB = 2 ** 30;
 
 export interface Demand {
   /** The load of a cluster that is that many times as large as today's. */
-  readonly resizedLoad: (factor: number) => DiskLoad;
+  readonly resizedWrites: (factor: number) => WriteLoad;
   /** At the end of the plan. */
   readonly load: DiskLoad;
   readonly members: number;
@@ -134,7 +135,7 @@ export function offerOf(disk: Sized, demand: Demand): JudgedOffer {
     verdict,
     ruling,
     ...fit,
-    growthFactor: growthFactor(disk, demand.resizedLoad),
+    growthFactor: growthFactor(disk, demand.resizedWrites),
     syncP50Ms: modelQuantileMs(disk, 0.5),
     longestSyncMs: longestModelledMs(disk),
     sizeGiB: sized.sizeGiB,

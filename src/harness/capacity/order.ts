@@ -17,6 +17,7 @@ import {
   type SizeLimit,
   withoutPass,
 } from '../judge/plan/index.ts';
+import type { WriteLoad } from '../judge/plan/load.ts';
 import { adviseQuota, bytesUnderQuota } from '../judge/quota.ts';
 import { PAGE_BYTES } from '../judge/disk/writes.ts';
 import { formatShare, type Headroom } from '../results/run/index.ts';
@@ -70,7 +71,9 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
     isMeasured: isMeasured(cluster),
   };
   const load = { ...grownLoad(growth), wantedQuotaBytes: adviseQuota(quotaFacts).recommendedBytes };
-  const demand = { resizedLoad: resizedLoads(cluster, overhead, isStrict), load, members: cluster.members, prices };
+  const resizedLoad = (factor: number): DiskLoad => diskLoadOf(scaled(cluster, factor), overhead, isStrict);
+  const resizedWrites = (factor: number): WriteLoad => writeLoadOf(scaled(cluster, factor), isStrict);
+  const demand = { resizedWrites, load, members: cluster.members, prices };
   const hasPresent = disks.length === 1 && isVolume(disks[0]!);
   const volumes = disks.map((disk) => sizedFor(disk, load, hasPresent));
   const present = hasPresent ? presentOf(volumes[0]!, grownLoad, load) : undefined;
@@ -97,7 +100,7 @@ export function orderFor(cluster: Cluster, overhead: Overhead, options: OrderOpt
   // What a volume must do within milliseconds, a machine need not sustain.
   const { iops, mibPerS } = diskNeed(load, MOST_SAVED_S);
   const machine = { iops, mibPerS, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
-  const volumeLimit = disks.length === 1 ? volumeLimitOf(volumes[0]!, cluster.nodes, demand.resizedLoad) : undefined;
+  const volumeLimit = disks.length === 1 ? volumeLimitOf(volumes[0]!, cluster.nodes, resizedLoad) : undefined;
   // The settings may be pasted before the user's own volume is enlarged.
   const holder = hasPresent ? volumes[0] : volume;
   const restsOnSizes = hasAssumedSizes(cluster) && databaseBytes.high > MOST_DATABASE_BYTES;
@@ -161,17 +164,23 @@ function isMeasured({ leftOut, measured, otherBytes = 0 }: Cluster): boolean {
   return leftOut === undefined || measured !== undefined || otherBytes > 0;
 }
 
-export function diskLoadOf(cluster: Cluster, overhead: Overhead, isStrict?: boolean): DiskLoad {
+function writeLoadOf(cluster: Cluster, isStrict?: boolean): WriteLoad {
   const { writes, bytes } = logOf(cluster);
-  const database = databaseSize(cluster, overhead);
   return {
     writesPerS: writes(readValue),
     walBytesPerS: bytes(readValue),
     pods: cluster.pods,
-    quotaBytes: quotaFor(bytesUnderQuota(database), cluster.present),
     burstFactor: Math.max(USUAL_BURST_FACTOR, cluster.burstFactor ?? 0),
-    databaseBytes: database.value,
     isStrict,
+  };
+}
+
+export function diskLoadOf(cluster: Cluster, overhead: Overhead, isStrict?: boolean): DiskLoad {
+  const database = databaseSize(cluster, overhead);
+  return {
+    quotaBytes: quotaFor(bytesUnderQuota(database), cluster.present),
+    databaseBytes: database.value,
+    ...writeLoadOf(cluster, isStrict),
   };
 }
 
@@ -197,15 +206,6 @@ function presentOf(
 /** The "nodes" of another program are not those of Kubernetes. */
 export function limitOf({ nodes, pods, hasKubernetes = true }: Cluster, { value: databaseBytes }: Estimate): SizeLimit {
   return nearestLimit(hasKubernetes ? { nodes, pods, databaseBytes } : { nodes: 0, pods: 0, databaseBytes });
-}
-
-/** The disks of a plan ask for the same sizes. */
-function resizedLoads(cluster: Cluster, overhead: Overhead, isStrict?: boolean): (factor: number) => DiskLoad {
-  const known = new Map<number, DiskLoad>();
-  return (factor) => {
-    if (!known.has(factor)) known.set(factor, diskLoadOf(scaled(cluster, factor), overhead, isStrict));
-    return known.get(factor)!;
-  };
 }
 
 /** A size that the name leaves open is no limit. It searches among numbers of nodes, so that every start tries the same clusters. */

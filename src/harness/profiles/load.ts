@@ -89,7 +89,8 @@ export function parameterNames(nameOrFile: string): string[] {
   const text = profileText(nameOrFile);
   // Spares parsing all shipped profiles to find the few that have any.
   if (profileNames().includes(nameOrFile) && !text.includes('\nparameters:')) return [];
-  return Object.keys(withLines(nameOrFile, text, () => parsedProfile(nameOrFile)).parameters ?? {});
+  const profile = shipped(nameOrFile) ?? withLines(nameOrFile, text, () => parsedProfile(nameOrFile));
+  return Object.keys(profile.parameters ?? {});
 }
 
 /**
@@ -195,8 +196,11 @@ export function mistakesIn(nameOrFile: string): readonly { readonly line: number
     .toSorted((a, b) => a.line - b.line);
 }
 
+const shippedProfiles = new Map<string, Profile>();
+
 function shipped(name: string): Profile | undefined {
-  return profileNames().includes(name) ? parsedProfile(name) : undefined;
+  if (!shippedProfiles.has(name) && profileNames().includes(name)) shippedProfiles.set(name, parsedProfile(name));
+  return shippedProfiles.get(name);
 }
 
 function parsedProfile(nameOrFile: string): Profile {

@@ -29,7 +29,7 @@ const PRICES = { currency: 'EUR', region: 'here', asOf: 2027, disks: { gp3: { pe
 function emptied(data: unknown, empty: unknown): unknown[] {
   if (typeof data !== 'object' || data === null) return [];
   return Object.entries(Array.isArray(data) ? data.slice(0, 2) : data).flatMap(([key, value]) =>
-    [empty, ...emptied(value, empty)].map((one) => Object.assign(structuredClone(data), { [key]: one })),
+    [empty, ...emptied(value, empty)].map((one) => Object.assign(Array.isArray(data) ? [] : {}, data, { [key]: one })),
   );
 }
 

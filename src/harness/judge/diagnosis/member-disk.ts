@@ -86,9 +86,9 @@ function checksOf(member: Observed, context: Case): readonly DiskCheck[] {
     ...(walFsyncMs.count > 0 && { walFsyncMs, heldUp }),
     ...(backendCommitMs.count > 0 && { backendCommitMs }),
   }));
-  const longCalls = slices.flatMap(({ syncs, commits, ...period }) => {
+  const longCalls = slices.flatMap(({ syncs, commits, fromS, toS }) => {
     const ms = longestMs(...[syncs, commits].map((times) => times && latencyOfBuckets(times)));
-    return ms ? { ...period, ms } : [];
+    return ms ? { fromS, toS, ms } : [];
   });
   return judgeMemberDisk({ member: info.name, windows: counted, longCalls, waits: cpuWaits(answered) }, limits);
 }

@@ -17,17 +17,24 @@ const decoded = new WeakMap<Latency, readonly Step[]>();
 
 /** In ascending order, without empty ones. */
 export function stepsOf(latency: Latency): readonly Step[] {
-  if (!decoded.has(latency)) decoded.set(latency, latency.buckets ? bucketSteps(latency) : timedSteps(latency));
+  if (latency.buckets) return bucketSteps(latency);
+  if (!decoded.has(latency)) decoded.set(latency, timedSteps(latency));
   return decoded.get(latency)!;
 }
 
 function bucketSteps({ buckets = [], count }: Latency): Step[] {
+  const steps: Step[] = [];
+  let fromMs = 0;
+  let quicker = 0;
+  for (const { leMs, count: upTo } of buckets) {
+    if (leMs === null) continue;
+    if (upTo > quicker) steps.push({ fromMs, toMs: leMs, count: upTo - quicker });
+    fromMs = leMs;
+    quicker = upTo;
+  }
   // Pasted metrics can lack the last buckets.
-  const bounds = [{ leMs: 0, count: 0 }, ...buckets.filter(({ leMs }) => leMs !== null), { leMs: Infinity, count }];
-  return bounds
-    .slice(1)
-    .map(({ leMs, count }, i) => ({ fromMs: bounds[i]!.leMs!, toMs: leMs!, count: count - bounds[i]!.count }))
-    .filter((step) => step.count > 0);
+  if (count > quicker) steps.push({ fromMs, toMs: Infinity, count: count - quicker });
+  return steps;
 }
 
 function timedSteps(latency: Latency): Step[] {
@@ -37,8 +44,12 @@ function timedSteps(latency: Latency): Step[] {
 
 /** The time of all samples together. Pasted metrics can lack their sum, or have one that their buckets rule out. */
 export function totalMs(latency: Latency): Bounds {
-  const steps = stepsOf(latency);
-  const [leastMs, mostMs] = [sum(steps, (one) => one.count * one.fromMs), sum(steps, (one) => one.count * one.toMs)];
+  let leastMs = 0;
+  let mostMs = 0;
+  for (const { fromMs, toMs, count } of stepsOf(latency)) {
+    leastMs += count * fromMs;
+    mostMs += count * toMs;
+  }
   const givenMs = (latency.mean ?? 0) * latency.count;
   return givenMs > leastMs && givenMs <= mostMs ? [givenMs, givenMs] : [leastMs, mostMs];
 }

@@ -85,10 +85,10 @@ function judgeCommits({ backendCommitMs, otherCommitsMs = [] }: Subject, limits:
   if (limits.isStrict || (found.verdict !== 'pass' && backendCommitMs.count > 0)) return found;
   const needed = limits.thresholds.backendCommitP99.value;
   return {
+    isTarget: true,
     ...found,
     verdict: 'pass',
     needed,
-    isTarget: true,
     ...((found.measured ?? Infinity) >= needed && { isWarning: true }),
   };
 }
@@ -110,7 +110,7 @@ function judgeWriteWait(subject: Subject, { thresholds, confidence }: Limits): F
   // Writes that are nearer to each other than the limit meet the same stall.
   const found = byCount(ticks.slow, ticks.count, confidence, WAIT_TICK_MS / needed);
   const excess = { totalMs: (ticks.slow[0] - SLOW_SHARE * ticks.count) * WAIT_TICK_MS };
-  return { ...found, measured: timed?.p99, needed, excess };
+  return { measured: timed?.p99, needed, excess, ...found };
 }
 
 /**
@@ -131,8 +131,8 @@ function ticksOf({ atLeastMs, atMostMs, spanS }: HeldUp, subject: Subject): { sl
 
 function byP99(latency: Latency, needed: number, confidence: number | undefined): Found {
   if (latency.p99 === null) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
-  const found = { ...byCount(slowCount(latency, needed), latency.count, confidence), measured: latency.p99, needed };
-  return found.verdict === 'pass' ? found : { ...found, excess: excessTime(latency, needed) };
+  const found = { measured: latency.p99, needed, ...byCount(slowCount(latency, needed), latency.count, confidence) };
+  return found.verdict === 'pass' ? found : { excess: excessTime(latency, needed), ...found };
 }
 
 /** Samples that are too few to decide are counted together with the others of their kind. A sure fail stays one. */
@@ -214,8 +214,9 @@ function withDoubts(id: CheckId, subject: Subject, found: Found, thresholds: Thr
   const isWarning = (verdict === 'pass' && found.isWarning) || undefined;
   const needsRemedy = (verdict !== 'pass' || (isWarning && warns)) && found.doubt !== 'not-measured';
   return {
-    ...found,
+    // Node.js 20 takes ten times as long for an object that begins with a spread.
     id,
+    ...found,
     verdict,
     isWarning,
     source: Object.hasOwn(thresholds, source) ? thresholds[source as keyof Thresholds].source : source,

@@ -50,7 +50,7 @@ export function diskTimes(
   const slices = given.map((slice) => {
     const syncs = latencyOfBuckets(addBuckets([slice.syncs]));
     const spanS = slice.toS - slice.fromS;
-    return { ...slice, ...heldUpIn(syncs, spanS, waitMs), isTimed: spanS > 0 || !syncs.count };
+    return { isTimed: spanS > 0 || !syncs.count, ...slice, ...heldUpIn(syncs, spanS, waitMs) };
   });
   const added = (some: typeof slices): DiskTimes => ({
     walFsyncMs: latencyOfBuckets(addBuckets(some.map(({ syncs }) => syncs))),
@@ -62,7 +62,7 @@ export function diskTimes(
     },
   });
   const windows = windowsOf(slices)
-    .map(({ slices, ...period }) => ({ ...period, ...added(slices) }))
+    .map(({ slices, fromS, toS }) => ({ fromS, toS, ...added(slices) }))
     .filter(({ walFsyncMs }) => walFsyncMs.count > 0);
   return { ...added(slices), windows: [...new Set(limits.flatMap((one) => worstWindows(windows, one)))] };
 }

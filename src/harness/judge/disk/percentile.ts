@@ -30,8 +30,8 @@ export function judgeCount(
   confidence = USUAL_CONFIDENCE,
   weight = 1,
 ): Counted {
-  const slow = { surely, possibly };
-  if (count === 0) return { ...slow, verdict: 'inconclusive', isSure: false, isInBucket: false, passConfidence: 0 };
+  if (count === 0)
+    return { surely, possibly, verdict: 'inconclusive', isSure: false, isInBucket: false, passConfidence: 0 };
   const independent = Math.floor(count * weight);
   const odds = (samples: number): { below: number; above: number } =>
     shareConfidence(Math.min(independent, Math.round(samples * weight)), independent, SLOW_SHARE);
@@ -41,7 +41,7 @@ export function judgeCount(
   const isSure = (isWithin ? passConfidence : odds(surely).above) >= sure;
   const verdict = isWithin ? 'pass' : isSure ? 'fail' : 'inconclusive';
   const isInBucket = verdict === 'inconclusive' && odds(possibly).above >= sure;
-  return { ...slow, verdict, isSure, isInBucket, passConfidence };
+  return { surely, possibly, verdict, isSure, isInBucket, passConfidence };
 }
 
 export function judgeP99(latency: Latency, limitMs: number, confidence?: number): Counted {

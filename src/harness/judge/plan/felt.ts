@@ -134,7 +134,11 @@ function costMsOf({ iops, mibPerS }: Speed, { writes, pages }: Size): number {
 function cycleOf(volume: Speed, phase: Phase, batch: Size, isLimited: boolean): Cycle {
   const { writesPerS, bytesPerS, pauseMs } = phase;
   const costOf = (size: Size): number => costMsOf(volume, size);
-  let [syncMs, commitMs, syncCostMs, commitCostMs, walSyncsPerS] = [SYNC_MS, 0, 0, 0, 0];
+  let syncMs = SYNC_MS;
+  let commitMs = 0;
+  let syncCostMs = 0;
+  let commitCostMs = 0;
+  let walSyncsPerS = 0;
   // Within the limits, nothing changes after the second round.
   for (let round = 0; round < (isLimited ? ROUNDS : 2); round++) {
     walSyncsPerS = syncsPerS(writesPerS, syncMs / 1000);
@@ -147,7 +151,8 @@ function cycleOf(volume: Speed, phase: Phase, batch: Size, isLimited: boolean): 
     commitMs = 2 * SYNC_MS + (isLimited ? commitCostMs + syncCostMs : 0);
   }
   const blockedMs = isLimited ? commitCostMs : 0;
-  const [lengthMs, writesPerMs] = [pauseMs + commitMs, writesPerS / 1000];
+  const lengthMs = pauseMs + commitMs;
+  const writesPerMs = writesPerS / 1000;
   const syncs = (walSyncsPerS * (lengthMs - blockedMs)) / 1000 + arrivesWithin(blockedMs, writesPerMs);
   return { lengthMs, commitMs, blockedMs, syncMs, syncs, writesPerMs, costMs: commitCostMs + syncs * syncCostMs };
 }
@@ -201,5 +206,5 @@ function expectedLatency(from: (ms: number) => number, needsP99: boolean): Laten
     else highMs = middleMs;
   }
   const buckets = BOUNDS_MS.map((leMs) => ({ leMs, count: Math.round(SAMPLES * (1 - from(leMs) / all)) }));
-  return { ...emptyLatency(), count: SAMPLES, p99: lowMs, buckets, lacksFigures: true };
+  return { buckets, lacksFigures: true, ...emptyLatency(), count: SAMPLES, p99: lowMs };
 }

@@ -10,7 +10,7 @@ import type { Doubt } from '../disk/shapes.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { feltOn } from './felt.ts';
-import { type DiskLoad, writesOf } from './load.ts';
+import { type DiskLoad, type WriteLoad, writesOf } from './load.ts';
 import { diskNeed, isEnough, keepsUp, MARGIN, MOST_SAVED_S } from './need.ts';
 
 /** By default with burst credits used up. Infinity if no limit is known. */
@@ -26,7 +26,7 @@ export function speedOf(
 }
 
 /** Credits never run out while the usual load stays within the baseline, with the margin. */
-export function speedUnder(model: DiskModel, load: DiskLoad): Speed {
+export function speedUnder(model: DiskModel, load: WriteLoad): Speed {
   const baseline = speedOf(model);
   const { usualShare } = feltOn({ ...baseline, savedS: 0 }, writesOf(load));
   return MARGIN * usualShare <= 1 ? speedOf(model, 'burstPerS') : baseline;
@@ -165,7 +165,7 @@ export function mostGrowth(isCarried: (factor: number) => boolean): number | nul
 }
 
 /** How many times larger the cluster can be until the disk is too slow for it. `loadAt` gives the load of such a cluster. */
-export function growthFactor(model: DiskModel, loadAt: (factor: number) => DiskLoad): number | null {
+export function growthFactor(model: DiskModel, loadAt: (factor: number) => WriteLoad): number | null {
   if (judgeModel(model).verdict === 'fail') return 0;
   return mostGrowth((factor) => {
     const load = loadAt(factor);

@@ -16,6 +16,9 @@ export interface DiskLoad {
   readonly isStrict?: boolean | undefined;
 }
 
+/** The part that decides how fast a volume must be. It is far quicker to compute than the sizes. */
+export type WriteLoad = Omit<DiskLoad, 'databaseBytes' | 'quotaBytes' | 'wantedQuotaBytes'>;
+
 export const IDLE_CLUSTER: DiskLoad = {
   writesPerS: 0,
   walBytesPerS: 0,
@@ -30,7 +33,7 @@ const ROLLOUT = { writesPerS: 120, walBytesPerS: 0.36e6 };
 /** Source: the burst of profiles/kubectl-apply-storm.yaml. Assumed: it takes the pods of 50 nodes, the smallest example of etcd's guide. */
 const STORM = { writesPerS: 420, walBytesPerS: 2.5e6, pods: 1500 };
 
-export function writesOf(load: DiskLoad): Writes {
+export function writesOf(load: WriteLoad): Writes {
   const inBurst = (figure: keyof typeof ROLLOUT): number => {
     const rollout = ROLLOUT[figure] + Math.min(1, load.pods / STORM.pods) * (STORM[figure] - ROLLOUT[figure]);
     return Math.max(load.burstFactor * load[figure], load[figure] + rollout);

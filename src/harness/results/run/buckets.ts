@@ -13,11 +13,14 @@ export interface Buckets {
 /** Keeps only the bounds that all parts have, because pasted metrics can lack some. */
 export function addBuckets(all: readonly (Buckets | undefined)[]): Buckets {
   const parts = all.filter((part): part is Buckets => part !== undefined && part.count > 0);
-  const counts = parts.map(({ bounds }) => new Map(bounds.map(({ leS, count }) => [leS, count])));
-  const bounds = (parts[0]?.bounds ?? []).map(({ leS }) => ({
-    leS,
-    count: sum(counts, (part) => part.get(leS) ?? NaN),
-  }));
+  const bounds = (parts[0]?.bounds ?? []).map(({ leS }, i) => {
+    let count = 0;
+    for (const part of parts) {
+      const same = part.bounds[i]?.leS === leS ? part.bounds[i] : part.bounds.find((one) => one.leS === leS);
+      count += same?.count ?? NaN;
+    }
+    return { leS, count };
+  });
   return {
     bounds: bounds.filter(({ count }) => !Number.isNaN(count)),
     sumS: sum(parts.map(({ sumS }) => sumS)),

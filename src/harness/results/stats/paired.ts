@@ -13,24 +13,26 @@ import { sum } from './sum.ts';
 /** Up to this many pairs, all subsets are tried. Of more pairs, equally many subsets are drawn, always the same ones. */
 const MAX_EXACT_PAIRS = 12;
 
-/** For each pair, the subsets that hold it. The first subset is empty. */
+/** For each pair beyond those, the subsets that hold it. The first subset is empty. */
 const memberships: Uint8Array[] = [];
 
 function membership(pair: number): Uint8Array {
   const random = seededRandom(pair);
-  const holdsPair = (subset: number): number => {
-    if (pair < MAX_EXACT_PAIRS) return (subset >> pair) & 1;
-    return subset === 0 ? 0 : random.below(2);
-  };
-  memberships[pair] ??= Uint8Array.from({ length: 2 ** MAX_EXACT_PAIRS }, (_, subset) => holdsPair(subset));
+  memberships[pair] ??= Uint8Array.from({ length: 2 ** MAX_EXACT_PAIRS }, (_, i) => (i === 0 ? 0 : random.below(2)));
   return memberships[pair];
 }
 
 function subsetSums(values: readonly number[]): Float64Array {
   const sums = new Float64Array(2 ** Math.min(values.length, MAX_EXACT_PAIRS));
   for (const [pair, value] of values.entries()) {
-    const isMember = membership(pair);
-    for (let subset = 0; subset < sums.length; subset++) sums[subset]! += isMember[subset]! * value;
+    if (pair < MAX_EXACT_PAIRS) {
+      // Each subset of the earlier pairs occurs once more, with this pair.
+      const earlier = 1 << pair;
+      for (let subset = 0; subset < earlier; subset++) sums[earlier + subset] = sums[subset]! + value;
+    } else {
+      const isMember = membership(pair);
+      for (let subset = 0; subset < sums.length; subset++) sums[subset]! += isMember[subset]! * value;
+    }
   }
   return sums;
 }
