@@ -48,9 +48,9 @@ export default tseslint.config(
           patterns: [
             {
               group: ['**/judge/**'],
-              // Types, constants and three lookups.
+              // Only types and constants. The table CHECKS holds rules.
               allowTypeImports: true,
-              importNamePattern: '^(?!(metricOf|checksOf|roomFor)$)[a-z]',
+              importNamePattern: '^[a-z]|^CHECKS$',
               message: 'wording calls no rule: put the figure into the record, or pass it from assemble/',
             },
           ],

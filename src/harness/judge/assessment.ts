@@ -1,9 +1,8 @@
 /** What several judged runs say together. */
-import { worstFirst, worstVerdict, wrongAnswers } from '../results/run/index.ts';
+import { checksOf, worstFirst, worstVerdict, wrongAnswers } from '../results/run/index.ts';
 import type { Decision, Probe, Reason, Recommendation, Run, Verdict } from '../results/run/index.ts';
 import { lacksSamples, leaning } from './disk/checks.ts';
 import { sureVerdict } from './disk/percentile.ts';
-import { checksOf } from './disk/stored.ts';
 import { DISK_METRICS, isAsProbed } from './run/disks.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 

@@ -1,6 +1,7 @@
 /** Quota, compaction retention and snapshot count, which depend on how much the cluster writes. */
+import { roomFor } from './disk/volume.ts';
 import type { Case } from './evidence.ts';
-import { adviseQuota, quotaFor, type QuotaAdvice } from './quota.ts';
+import { adviseQuota, quotaFor, type QuotaWithVolume, withVolume } from './quota.ts';
 import type { Ruling } from './ruling.ts';
 import { compareValues, type SettingAdvice } from './settings.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
@@ -11,13 +12,17 @@ export type CapacityGround =
   | Ruling<'apiserver-compacts' | 'without-kubernetes'>
   | Ruling<'no-count' | 'trims-log' | 'short-log' | 'frequent-snapshots'>
   | Ruling<'planned-quota' | 'present-size' | 'lasting-load', { measured: number }>
-  | Ruling<'quota', { advice: QuotaAdvice }>
+  | Ruling<'quota', { advice: QuotaWithVolume }>
   | Ruling<'write-rate' | 'long-log', { measured: number }>;
 
 /** `loadBytes`: what the tested load would fill, if that decides. */
-export type QuotaNeed = Ruling<'quota', { needed: number; advice: QuotaAdvice; loadBytes?: number | undefined }>;
+export type QuotaNeed = Ruling<'quota', { needed: number; advice: QuotaWithVolume; loadBytes?: number | undefined }>;
 
-type QuotaSetting = SettingAdvice<'quota-backend-bytes', CapacityGround> & { readonly need: QuotaNeed };
+/** `volumeBytes`: the size of a volume that holds the recommended quota. */
+type QuotaSetting = SettingAdvice<'quota-backend-bytes', CapacityGround> & {
+  readonly need: QuotaNeed;
+  readonly volumeBytes: number;
+};
 
 export type CapacityAdvice =
   | QuotaSetting
@@ -55,11 +60,12 @@ function quota({ run, facts }: Case): QuotaSetting {
     id: 'quota-backend-bytes',
     ...values,
     ...(isStuck && { answer: 'cannot tell' }),
-    because: [{ id: 'quota', advice }, ...sizes.filter(({ measured }) => measured > 0)],
+    volumeBytes: roomFor(Number(values.recommended)),
+    because: [{ id: 'quota', advice: withVolume(advice) }, ...sizes.filter(({ measured }) => measured > 0)],
     need: {
       id: 'quota',
       needed: advice.neededBytes,
-      advice,
+      advice: withVolume(advice),
       loadBytes: ofLoadBytes > Math.max(ofPlanBytes, fileBytes) ? expectedDbBytes : undefined,
     },
   };

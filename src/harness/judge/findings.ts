@@ -1,11 +1,17 @@
 /** What the figures of a run mean beside its verdict: for its disk, its load and its cluster. Programs look for these codes. */
-import { type Check, type Finding, fullVolumeText, type MeasuredRun, SEVERITIES } from '../results/run/index.ts';
+import {
+  checksOf,
+  type Check,
+  type Finding,
+  fullVolumeText,
+  type MeasuredRun,
+  SEVERITIES,
+} from '../results/run/index.ts';
 import { type Warning, worstFirst, wrongAnswers } from '../results/run/index.ts';
 import { changePoints, median } from '../results/stats/index.ts';
 import type { CauseRuling } from './diagnosis/cause.ts';
 import { bandOf } from './disk/percentile.ts';
 import type { DiskCheck } from './disk/shapes.ts';
-import { checksOf } from './disk/stored.ts';
 import { unsafeVolume } from './disk/volume.ts';
 import { warningRole } from './disk/warnings.ts';
 import { diskFigure } from './evidence.ts';

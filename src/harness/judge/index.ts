@@ -25,4 +25,4 @@ export { isNearQuota, quotaFor, type PresentDatabase } from './quota.ts';
 export { DEFAULT_THRESHOLDS, LIMIT_NAMES, type Limit, type Thresholds } from './thresholds.ts';
 export { farthestPeer, plannedTimeouts } from './timeouts.ts';
 export { isRateHeld, judgedPhase, judgedRung } from './disk/steps.ts';
-export { checksOf, longestProbedMs } from './disk/stored.ts';
+export { longestProbedMs } from './disk/stored.ts';

@@ -1,6 +1,6 @@
 /** Which quota a database needs, and which one to set. */
 import type { QUOTA_REASONS } from '../results/plan.ts';
-import { quotaWithin } from './disk/volume.ts';
+import { quotaWithin, roomFor } from './disk/volume.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const GIB = 2 ** 30;
@@ -79,4 +79,12 @@ export function adviseQuota({ databaseBytes, isMeasured, volumeBytes, ...present
   if (forObjects > maxBytes) return { id: 'maximum', ...figures };
   if (allowed > (heldBytes ?? Infinity)) return { id: 'volume', ...figures };
   return { id: wanted > forObjects ? 'operators' : 'objects', ...figures };
+}
+
+/** `largestBytes` is the larger of the needed and the recommended quota, and `volumeBytes` the size of a volume that holds it. */
+export type QuotaWithVolume = QuotaAdvice & { readonly largestBytes: number; readonly volumeBytes: number };
+
+export function withVolume(advice: QuotaAdvice): QuotaWithVolume {
+  const largestBytes = Math.max(advice.neededBytes, advice.recommendedBytes);
+  return { ...advice, largestBytes, volumeBytes: roomFor(largestBytes) };
 }

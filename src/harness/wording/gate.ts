@@ -1,13 +1,12 @@
 /** The rulings of a gate in words. */
 import { shellWord } from '../../common/base/shell.ts';
-import type { Decision, MetricRuling } from '../judge/gate/decide.ts';
+import type { MetricRuling } from '../judge/gate/decide.ts';
 import type { DiskRuling } from '../judge/gate/disk-noise.ts';
 import type { Fault, FaultRuling } from '../judge/gate/faults.ts';
-import { metricOf, type Unit } from '../judge/gate/metrics.ts';
+import type { Metric, Unit } from '../judge/gate/metrics.ts';
 import type { NextStep } from '../judge/gate/next-step.ts';
-import { FIGURES } from '../judge/gate/run-figures.ts';
 import type { PairedMetric } from '../judge/gate/worse.ts';
-import type { GateDocument, MetricResult } from '../results/gate.ts';
+import type { MetricResult } from '../results/gate.ts';
 import { countOf, formatBytes, formatMs, formatNumber, formatRate, formatShare } from '../results/run/index.ts';
 import { worded, type Wording } from './wording.ts';
 
@@ -19,12 +18,6 @@ export const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   share: formatShare,
   count: formatNumber,
 };
-
-/** `key`: a metric of a gate, or the path of a figure in a run. */
-export function shownMetric(key: string): { name: string; unit: Unit; format: (value: number) => string } {
-  const { name, unit } = FIGURES.find(({ path }) => path === key) ?? metricOf(key);
-  return { name, unit, format: FORMATS[unit] };
-}
 
 export function changeText(ratio: number): string {
   const percent = formatNumber(Math.round(Math.abs(ratio - 1) * 1000) / 10);
@@ -45,56 +38,37 @@ export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, und
   return `${name}: ${formatNumber(found.ratio!)} × the baseline (${found.interval!.map(formatNumber).join(' to ')}), ${meaning}.`;
 }
 
-const METRIC: Wording<MetricRuling, string> = {
-  'no-ratio'({ metric, baseline, candidate }) {
-    const { name, format } = shownMetric(metric);
-    const [before, after] = [baseline, candidate].map((one) => (one === undefined ? 'not measured' : format(one)));
-    return `${name}: ${before} for the baseline, ${after} for the candidate.`;
+const METRIC: Wording<MetricRuling, string, Metric> = {
+  'no-ratio'({ baseline, candidate }, { name, unit }) {
+    const shown = (value: number | undefined): string => (value === undefined ? 'not measured' : FORMATS[unit](value));
+    return `${name}: ${shown(baseline)} for the baseline, ${shown(candidate)} for the candidate.`;
   },
-  generator: ({ metric }) => `${metricOf(metric).name}: the load generator was the bottleneck.`,
-  rounds({ metric, baseline, candidate, worseIn, pairs }) {
-    const { name, format } = shownMetric(metric);
+  generator: (_, { name }) => `${name}: the load generator was the bottleneck.`,
+  rounds({ baseline, candidate, worseIn, pairs }, { name, unit }) {
+    const format = FORMATS[unit];
     return `${name}: ${format(baseline!)} for the baseline, ${format(candidate!)} for the candidate, which was over its limit in ${worseIn} of ${countOf(pairs, 'round')}.`;
   },
-  ratio(result) {
-    const { metric, pairs, doubt, noise = 0, ruledOut, smallestEffect } = result;
-    const undecided =
-      doubt === 'noise'
-        ? `undecided after ${pairs} pairs that vary by ${formatShare(noise)}`
-        : `too few pairs to decide (${pairs})`;
-    return ratioText({ ...metricOf(metric), smallestEffect: ruledOut ?? smallestEffect! }, result, undecided);
+  ratio(result, metric) {
+    const { pairs, doubt, noise = 0, ruledOut, smallestEffect } = result;
+    const undecided = {
+      noise: `undecided after ${pairs} pairs that vary by ${formatShare(noise)}`,
+      'few-pairs': `too few pairs to decide (${pairs})`,
+    }[doubt];
+    return ratioText({ ...metric, smallestEffect: ruledOut ?? smallestEffect! }, result, undecided);
   },
 };
 
-function diskClause(disk: DiskRuling): string {
+export function metricText(ruling: MetricRuling, metric: Metric): string {
+  return worded(METRIC, ruling, metric);
+}
+
+export function diskClause(disk: DiskRuling): string {
   if (disk.id === 'unprobed') {
     return 'The disk was not probed, because a side is a running cluster or the sides use different disks';
   }
   const few = `${countOf(disk.probes, 'disk probe')} ${disk.probes === 1 ? 'is' : 'are'} too few to tell whether the disk was steady`;
   const finding = { 'few-probes': few, steady: 'The disk was steady', noisy: 'The disk was noisy' }[disk.id];
   return `${finding}: a sync took ${formatMs(disk.fastMs)} to ${formatMs(disk.slowMs)}`;
-}
-
-type WordedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
-
-/** A fault that counts against the candidate becomes a result, and any other a note. */
-export function wordedDecision({ verdict, results, faults, disk }: Decision, pairs: number): WordedDecision {
-  const texts = faults.map(wordedFault);
-  const notes = texts.filter((one) => one.verdict === 'pass').map(({ text }) => text);
-  const problems = texts
-    .filter((one) => one.verdict !== 'pass')
-    .map((one): MetricResult => ({ metric: 'candidate', action: 'fail', pairs, ...one }));
-  const stored = results.map((ruling): MetricResult => {
-    const { id: _id, doubt: _doubt, ...figures } = ruling;
-    return { ...figures, text: worded(METRIC, ruling, undefined) };
-  });
-  const moved = disk.moved !== undefined && { moved: disk.moved };
-  return {
-    verdict,
-    results: [...problems, ...stored],
-    notes,
-    disk: { verdict: disk.verdict, ...moved, text: `${diskClause(disk)}.` },
-  };
 }
 
 const FAULT: Wording<Fault, string> = {

@@ -49,10 +49,10 @@ const SETTINGS: Wording<Advice, Pick<Recommendation, 'unit' | 'source' | 'cost' 
       cost: leaderLossText(Number(advice.recommended)),
     }),
   }),
-  'quota-backend-bytes': ({ recommended }) => ({
+  'quota-backend-bytes': ({ recommended, volumeBytes }) => ({
     unit: 'bytes',
     source: quotaMax.source,
-    cost: quotaCost(Number(recommended)),
+    cost: quotaCost(Number(recommended), volumeBytes),
   }),
   'auto-compaction-retention': ({ isByRevision }) => ({
     unit: isByRevision ? 'revisions' : 'duration',

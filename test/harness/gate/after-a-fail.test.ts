@@ -12,7 +12,7 @@ import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
 import { limitText } from '../../../src/harness/report/describe/gate.ts';
-import { wordedDecision } from '../../../src/harness/wording/gate.ts';
+import { wordedDecision } from '../../../src/harness/assemble/gate.ts';
 import { storeProfiles } from '../../../src/harness/store/profiles.ts';
 import { runCli } from '../../support/cli.ts';
 

@@ -7,7 +7,7 @@ import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules, metricOf } from '../../../src/harness/judge/gate/metrics.ts';
 import { answered } from '../../../src/harness/report/answer.ts';
 import { render } from '../../../src/harness/report/index.ts';
-import { wordedDecision } from '../../../src/harness/wording/gate.ts';
+import { wordedDecision } from '../../../src/harness/assemble/gate.ts';
 import type { GateDocument, Pair } from '../../../src/harness/results/gate.ts';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';
 import { buildRun } from '../../support/run-builder.ts';

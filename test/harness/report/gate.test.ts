@@ -5,7 +5,7 @@ import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
 import { render, renderJUnit } from '../../../src/harness/report/index.ts';
-import { wordedDecision } from '../../../src/harness/wording/gate.ts';
+import { wordedDecision } from '../../../src/harness/assemble/gate.ts';
 import { markdownOf } from '../../support/reports.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import { buildRun } from '../../support/run-builder.ts';

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { defaultRules } from '../../../src/harness/judge/gate/metrics.ts';
 import type { NextStep } from '../../../src/harness/judge/gate/next-step.ts';
-import { nextStepText, wordedDecision } from '../../../src/harness/wording/gate.ts';
+import { wordedDecision } from '../../../src/harness/assemble/gate.ts';
+import { nextStepText } from '../../../src/harness/wording/gate.ts';
 
 function undecided(length: number) {
   const pairs = Array.from({ length }, (_, i) => ({

@@ -223,6 +223,7 @@ function withDoubts(id: CheckId, subject: Subject, found: Found, thresholds: Thr
     ...definedOf({ unit, member, fromS, toS, outside }),
     doubt: verdict === 'inconclusive' ? (outside?.code ?? found.doubt) : undefined,
     remedy: outside?.code ?? found.remedy ?? (needsRemedy ? remedy : undefined),
+    usualRemedy: remedy,
   };
 }
 

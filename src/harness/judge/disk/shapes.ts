@@ -89,8 +89,15 @@ export interface Found extends Pick<Ruling, 'measured' | 'needed'> {
   readonly unsafe?: Unsafe;
 }
 
-/** `outside` is the doubt that did not come from the figure itself. `hasNoReserve`: more samples would not decide it. */
-export type DiskCheck = Ruling<CheckId, Found & { source: string; outside?: Doubt; hasNoReserve?: boolean }>;
+export type DiskCheck = Ruling<CheckId, Found> & {
+  readonly source: string;
+  /** A doubt that did not come from the figure itself. */
+  readonly outside?: Doubt;
+  /** More samples would not decide it. */
+  readonly hasNoReserve?: boolean;
+  /** What helps if the check fails, even while `remedy` is that of a doubt. */
+  readonly usualRemedy?: DiskRemedy | undefined;
+};
 
 /** A probe before its verdict. */
 export type Measured = Omit<Probe, 'verdict' | 'band'> & { readonly budgetMs: number };

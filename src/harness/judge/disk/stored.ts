@@ -1,5 +1,5 @@
 /** What a stored probe says. Nothing here changes its verdict. */
-import { type Check, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
+import { type Check, checksOf, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { CHECKS, judgeDisk, OWN_DOUBTS } from './checks.ts';
 import type { CheckId, DiskCheck } from './shapes.ts';
@@ -7,11 +7,6 @@ import { judgedRung } from './steps.ts';
 import { doubtsFor } from './warnings.ts';
 
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
-
-/** The deciding check comes first. One of them is that of the p99. */
-export function checksOf({ checks, upgradedChecks = checks }: Probe): [Check, ...Check[]] {
-  return upgradedChecks as [Check, ...Check[]];
-}
 
 /** A stall that met a commit, or another step, can meet the WAL next time. */
 export function longestProbedMs(probe: Omit<Probe, 'verdict' | 'band'>): number {

@@ -30,7 +30,7 @@ export function neededErrors(alpha: number): number {
 
 /** `doubt` counts only if the verdict is inconclusive. */
 export type MetricRuling =
-  | Ruling<'no-ratio' | 'generator' | 'rounds', MetricFigures>
+  | Ruling<'no-ratio' | 'generator' | 'rounds', MetricFigures & { doubt?: undefined }>
   | Ruling<'ratio', MetricFigures & { doubt: 'noise' | 'few-pairs' }>;
 
 /** A stage that was not planned is absent. One that was planned and did not run is empty. */

@@ -4,7 +4,7 @@ import type { Limits, PairedMetric } from './worse.ts';
 
 export type Unit = 'ms' | 'us' | 'bytes' | 'perS' | 'share' | 'count';
 
-interface Metric extends Omit<PairedMetric, 'pairs'> {
+export interface Metric extends Omit<PairedMetric, 'pairs'> {
   /** `warn`: the metric is shown, but never decides the gate. `off`: it is measured only if the rules ask for it. */
   readonly action: 'fail' | 'warn' | 'off';
   /** Whether a slower disk makes it worse. */

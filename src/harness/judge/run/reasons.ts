@@ -1,8 +1,7 @@
 /** The verdict on one run: a ruling for each of its limits. */
-import { figureAt, fullVolumeText, isMeasured, worstFirst, wrongAnswers } from '../../results/run/index.ts';
+import { checksOf, figureAt, fullVolumeText, isMeasured, worstFirst, wrongAnswers } from '../../results/run/index.ts';
 import type { MeasuredRun, Probe, Reason, Threshold, Verdict } from '../../results/run/index.ts';
 import type { DiskCheck, Unsafe } from '../disk/shapes.ts';
-import { checksOf } from '../disk/stored.ts';
 import { unsafeVolume } from '../disk/volume.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';

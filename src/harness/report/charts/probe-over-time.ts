@@ -1,6 +1,5 @@
-import { checksOf } from '../../judge/index.ts';
 import { combineSyncs } from '../../results/merged-series.ts';
-import { formatCount, formatMs, formatRate, formatSeconds, type Probe } from '../../results/run/index.ts';
+import { checksOf, formatCount, formatMs, formatRate, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { largest } from '../../results/stats/index.ts';
 import { latencyLines, linesLegend, rateArea, timeX } from './axes.ts';
 import type { Chart } from './draw.ts';

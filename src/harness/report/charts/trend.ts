@@ -1,7 +1,7 @@
 import type { HistoryEntry, Trend } from '../../results/gate.ts';
 import { largest } from '../../results/stats/index.ts';
 import { MARKS } from '../blocks.ts';
-import { shownMetric } from '../../wording/gate.ts';
+import { shownMetric } from '../metric.ts';
 import { horizontalLine, layer, limitEntry, linesLegend, verticalLines, scaled } from './axes.ts';
 import { type Chart, COLOUR, SERIES, type WidthName } from './draw.ts';
 

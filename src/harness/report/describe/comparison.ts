@@ -3,7 +3,8 @@ import { SIDES } from '../../results/gate.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, type Cell, list, section, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { changeText, shownMetric } from '../../wording/gate.ts';
+import { changeText } from '../../wording/gate.ts';
+import { shownMetric } from '../metric.ts';
 import { byPercentile, ifKnown, reasonList } from './parts.ts';
 
 const HEADLINE: Readonly<Record<Verdict, string>> = {

@@ -29,7 +29,8 @@ import {
 import { type Change, changesChart } from '../charts/changes.ts';
 import { memoryChart, waitsChart } from '../charts/rounds.ts';
 import type { ResultOf } from '../../results/result.ts';
-import { changeText, nextStepText, shownMetric } from '../../wording/gate.ts';
+import { changeText, nextStepText } from '../../wording/gate.ts';
+import { shownMetric } from '../metric.ts';
 import type { ReportOptions } from '../options.ts';
 import { acceptSection, whereSection } from './gate-cause.ts';
 import { ifKnown, joined, labelsOf, runAgain } from './parts.ts';

@@ -5,7 +5,8 @@ import { countOf } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import { answer, type Blocks, chart, type DataTable, detail, inShort, list, section, table } from '../blocks.ts';
 import { dateText, trendChart } from '../charts/trend.ts';
-import { changeText, shownMetric } from '../../wording/gate.ts';
+import { changeText } from '../../wording/gate.ts';
+import { shownMetric } from '../metric.ts';
 import { ifKnown, joined, labelsOf } from './parts.ts';
 
 const ROWS_ON_TERMINAL = 10;

@@ -1,5 +1,7 @@
 /** The timeouts and the quota of a plan: in short, and as lines to paste. */
+import { roomFor } from '../../judge/disk/volume.ts';
 import { plannedSize, verdictOf } from '../../judge/plan/chosen.ts';
+import { withVolume } from '../../judge/quota.ts';
 import type { Plan } from '../../results/plan.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import { type Blocks, type Fact, facts, note, paste, section } from '../blocks.ts';
@@ -35,7 +37,7 @@ function quotaText(plan: Plan): string {
     presentBytes && presentBytes < quotaToSet(plan) ? `raise it from ${formatBytes(presentBytes)} to ${size}` : size;
   const isHeld = present?.isSizeKnown && presentBytes && presentBytes <= (quota?.heldBytes ?? 0);
   const own = joined([lastsText(plan), isHeld === true && 'and the volume holds it'], ', ');
-  return joined([joined([action, quota && quotaReason(quota)], ': '), own], '. ');
+  return joined([joined([action, quota && quotaReason(withVolume(quota))], ': '), own], '. ');
 }
 
 function lastsText({ presentQuotaLasts: lasts, horizon, growthPerMonth }: Plan): string | undefined {
@@ -60,7 +62,7 @@ export function settingsWarning(plan: Plan): string | undefined {
   }
   const { quota } = order;
   return quota && quota.neededBytes > quota.recommendedBytes
-    ? `This quota is too small: ${quotaReason(quota)}.`
+    ? `This quota is too small: ${quotaReason(withVolume(quota))}.`
     : undefined;
 }
 
@@ -74,6 +76,7 @@ export function planSettingsText(plan: Plan, format: SettingFormat): string {
 
 export function settingsToPaste(plan: Plan): Blocks {
   const { quota } = plannedSize(plan).order;
+  const quotaBytes = quotaToSet(plan);
   const linesIn = (format: SettingFormat): Blocks => [
     paste(planSettingsText(plan, format).trimEnd()),
     failoverNote(plan.settings, format),
@@ -81,7 +84,7 @@ export function settingsToPaste(plan: Plan): Blocks {
   return section(
     'Settings of etcd (keep higher values)',
     facts([...settingsFacts(plan), ['Warning', settingsWarning(plan)]]),
-    note(`${joined([quota && quotaSources(quota), quotaCost(quotaToSet(plan))], '. ')}.`),
+    note(`${joined([quota && quotaSources(quota), quotaCost(quotaBytes, roomFor(quotaBytes))], '. ')}.`),
     linesIn('flags'),
     forDistributions(linesIn),
   );

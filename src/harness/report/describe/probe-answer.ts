@@ -2,6 +2,7 @@
 import { judgedLatency } from '../../judge/disk/stored.ts';
 import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
+  checksOf,
   capitalized,
   countOf,
   formatMs,
@@ -12,7 +13,7 @@ import {
   holdsForText,
   type Probe,
 } from '../../results/run/index.ts';
-import { checksOf, DEFAULT_THRESHOLDS, warningRole } from '../../judge/index.ts';
+import { DEFAULT_THRESHOLDS, warningRole } from '../../judge/index.ts';
 import { checkNames } from '../../wording/disk-checks.ts';
 import type { Item } from '../blocks.ts';
 import { ifKnown, joined, labelsOf, orDash } from './parts.ts';

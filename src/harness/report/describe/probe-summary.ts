@@ -1,6 +1,7 @@
 /** A probe at a glance: the answer, one row for each check, and the next step. */
 import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
+  checksOf,
   capitalized,
   besideLimit,
   type Check,
@@ -12,7 +13,7 @@ import {
   type Probe,
   type Verdict,
 } from '../../results/run/index.ts';
-import { CHECKS, checksOf } from '../../judge/index.ts';
+import { CHECKS } from '../../judge/index.ts';
 import { checkNames, whyItWarns } from '../../wording/disk-checks.ts';
 import { type AnswerBlock, type CheckRow, type Item, type Mark, MARKS, worstMarksFirst } from '../blocks.ts';
 import { joined, shareOfCheck } from './parts.ts';

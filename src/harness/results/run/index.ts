@@ -9,7 +9,7 @@
 export { emptyLatency, isMeasured, slowestOf, type Latency } from './latency.ts';
 export { formatCheck, VERDICTS, worstFirst, worstVerdict } from './check.ts';
 export type { Check, Decision, Reason, Verdict } from './check.ts';
-export { PROBE_SCHEMA_VERSION } from './probe.ts';
+export { checksOf, PROBE_SCHEMA_VERSION } from './probe.ts';
 export type { Band, Environment, Probe, Volume, Warning } from './probe.ts';
 export * from './figures.ts';
 export { clusterField, clusterText, holdsForText, type StatedCluster } from './cluster.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { LatencySchema } from './latency.ts';
 import { storedObject } from './stored-object.ts';
 import { RecommendationSchema } from './advice.ts';
-import { CheckSchema, VerdictSchema } from './check.ts';
+import { type Check, CheckSchema, VerdictSchema } from './check.ts';
 import { StatedClusterSchema } from './cluster.ts';
 
 const quantity = z.number().nonnegative();
@@ -380,3 +380,8 @@ export const ProbeSchema = storedObject({
   warnings: z.array(WarningSchema),
 });
 export type Probe = z.infer<typeof ProbeSchema>;
+
+/** The deciding check comes first. One of them is that of the p99. */
+export function checksOf({ checks, upgradedChecks = checks }: Probe): [Check, ...Check[]] {
+  return upgradedChecks as [Check, ...Check[]];
+}

@@ -1,6 +1,5 @@
 /** Why a run missed a limit, in words: those of a diagnosis, unless a run has better ones. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { CHECKS } from '../../judge/disk/checks.ts';
 import type { MissedLimit } from '../../judge/diagnosis/case.ts';
 import type { CauseRuling } from '../../judge/diagnosis/cause.ts';
 import type { RunCauses } from '../../judge/run/cause.ts';
@@ -60,7 +59,7 @@ function forRun(
     diskModel && 'Choose a faster disk: etcdmark disks',
     check!.id === 'wal-fsync'
       ? `Move the data of ${names} to a faster disk that nothing else uses`
-      : remedyText(CHECKS[check!.id].remedy!),
+      : remedyText(check!.usualRemedy!),
   ];
   const remedy = present(remedies)[0];
   // Several members on one disk say little about it, so a better disk is only the second step.

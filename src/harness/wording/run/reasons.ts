@@ -1,9 +1,16 @@
 /** The reasons of a run's verdict in words. */
 import { definedOf } from '../../../common/base/defined.ts';
-import { checksOf } from '../../judge/disk/stored.ts';
 import type { Excuse } from '../../judge/run/excuses.ts';
 import type { RunRuling } from '../../judge/run/reasons.ts';
-import { besideLimit, countOf, formatCount, formatMs, formatQuantity, formatShare } from '../../results/run/index.ts';
+import {
+  checksOf,
+  besideLimit,
+  countOf,
+  formatCount,
+  formatMs,
+  formatQuantity,
+  formatShare,
+} from '../../results/run/index.ts';
 import { fullVolumeText, type MeasuredRun, type Probe, type Reason, type Threshold } from '../../results/run/index.ts';
 import { capitalized, percentileOf, wrongAnswers } from '../../results/run/index.ts';
 import { checkNames, checkRow, MORE_CPUS, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';

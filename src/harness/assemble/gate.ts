@@ -1,0 +1,27 @@
+/** Makes the stored verdict, results and notes of a gate from its decision. */
+import type { Decision } from '../judge/gate/decide.ts';
+import { metricOf } from '../judge/gate/metrics.ts';
+import type { GateDocument, MetricResult } from '../results/gate.ts';
+import { diskClause, metricText, wordedFault } from '../wording/gate.ts';
+
+type WordedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
+
+/** A fault that counts against the candidate becomes a result, and any other a note. */
+export function wordedDecision({ verdict, results, faults, disk }: Decision, pairs: number): WordedDecision {
+  const texts = faults.map(wordedFault);
+  const notes = texts.filter((one) => one.verdict === 'pass').map(({ text }) => text);
+  const problems = texts
+    .filter((one) => one.verdict !== 'pass')
+    .map((one): MetricResult => ({ metric: 'candidate', action: 'fail', pairs, ...one }));
+  const stored = results.map((ruling): MetricResult => {
+    const { id: _id, doubt: _doubt, ...figures } = ruling;
+    return { ...figures, text: metricText(ruling, metricOf(ruling.metric)) };
+  });
+  const moved = disk.moved !== undefined && { moved: disk.moved };
+  return {
+    verdict,
+    results: [...problems, ...stored],
+    notes,
+    disk: { verdict: disk.verdict, ...moved, text: `${diskClause(disk)}.` },
+  };
+}
