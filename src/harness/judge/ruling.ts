@@ -1,7 +1,10 @@
 /** The one kind of record that the judge gives. It has codes and figures, but no sentence: wording/ words it. */
 import type { Check, Verdict } from '../results/run/index.ts';
 
-/** `Id` is its code. `Figures` is what else its words need. */
+/**
+ * `Id` is its code. `Figures` is what else its words need. That includes a `doubt` (why it is not certain) or a `remedy` (what helps),
+ * each as a union of codes that the wording looks up in a table. A code without words then does not compile.
+ */
 export type Ruling<Id extends string = string, Figures = unknown> = Figures & {
   readonly id: Id;
   readonly verdict?: Verdict;
@@ -13,7 +16,4 @@ export type Ruling<Id extends string = string, Figures = unknown> = Figures & {
   readonly measured?: number | undefined;
   readonly needed?: number | undefined;
   readonly unit?: Check['unit'];
-  /** The codes of why it is not certain, and of what helps. */
-  readonly doubt?: string | undefined;
-  readonly remedy?: string | undefined;
 };

@@ -1,7 +1,7 @@
 /** Gives a probe of a release before 1.0 the checks of today. Those releases stored no check of the p99, or no doubt and no next step. */
 import { definedOf } from '../../common/base/defined.ts';
 import { CHECKS, judgeDisk, thresholdsFor } from '../judge/disk/checks.ts';
-import type { CheckId } from '../judge/disk/shapes.ts';
+import type { CheckId, DoubtCode } from '../judge/disk/shapes.ts';
 import { DEFAULT_THRESHOLDS, isStall, judgedRung, WINDOW_S } from '../judge/index.ts';
 import { doubtText, NO_RESERVE, remedyText, wordedCheck } from '../wording/disk-checks.ts';
 import { type Check, isMeasured, type Probe } from '../results/run/index.ts';
@@ -45,7 +45,7 @@ function p99Check(probe: Probe): Check {
   });
 }
 
-function usualRemedy({ id }: Check): string | undefined {
+function usualRemedy({ id }: Check): string {
   return remedyText((Object.hasOwn(CHECKS, id) && CHECKS[id as CheckId].remedy) || 'faster-disk');
 }
 
@@ -56,7 +56,7 @@ function doubtAbout(check: Check, probe: Probe): Pick<Check, 'doubt' | 'because'
     next,
   });
   const obstacle = probe.warnings.find(({ rulesOutVerdict }) => rulesOutVerdict);
-  if (obstacle !== undefined) return doubted(obstacle.code, remedyText(obstacle.code) ?? obstacle.text);
+  if (obstacle !== undefined) return doubted(obstacle.code, remedyText(obstacle.code as DoubtCode) ?? obstacle.text);
   const longer = `To decide, run etcdmark probe with --duration ${WINDOW_S / 60}m.`;
   if (check.needed !== undefined && check.measured === undefined) return doubted('not-measured', longer);
   const isOfTime = !['safety', 'size', 'iops', 'throughput'].includes(check.id);

@@ -93,6 +93,9 @@ export interface Command {
   readonly hasLinks?: boolean;
 }
 
+/** The code of a doubt is also that of its remedy. Not every doubt has one. */
+export function remedyText(code: DiskRemedy, command?: Command): string;
+export function remedyText(code: NonNullable<DiskCheck['remedy']>, command?: Command): string | undefined;
 export function remedyText(code: string, { durationFlag = '--duration', hasLinks }: Command = {}): string | undefined {
   const remedies: Record<DiskRemedy, string> = {
     'faster-disk': 'Use a faster disk.',

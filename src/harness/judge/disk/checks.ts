@@ -29,7 +29,7 @@ interface DiskRule {
   /** A citation, or the name of the threshold that has it. */
   readonly source: string;
   /** What helps unless it passes. With `warns`, also after a warning. */
-  readonly remedy?: DiskRemedy;
+  readonly remedy: DiskRemedy | undefined;
   readonly warns?: true;
   /** Undefined if the subject lacks the figure. */
   readonly judge: (subject: Subject, limits: Limits) => Found | undefined;
@@ -40,7 +40,8 @@ const MAINTENANCE = 'etcd documentation, "Maintenance"';
 
 /** Of two checks with the same verdict, the earlier one can be the cause of the later. */
 export const CHECKS: Readonly<Record<CheckId, DiskRule>> = {
-  safety: { source: DURABILITY, judge: judgeSafety },
+  // Its remedy depends on what is unsafe.
+  safety: { source: DURABILITY, remedy: undefined, judge: judgeSafety },
   size: { unit: 'bytes', source: MAINTENANCE, remedy: 'larger-volume', warns: true, judge: judgeSize },
   throughput: { unit: 'MiB/s', source: OF_PLAN, remedy: 'more-throughput', judge: (one) => judgeSpeed(one, 'mibPerS') },
   iops: { unit: 'IOPS', source: OF_PLAN, remedy: 'more-iops', judge: (one) => judgeSpeed(one, 'iops') },

@@ -1,6 +1,6 @@
 /** The verdict on one run: a ruling for each of its limits. */
 import { checksOf, figureAt, fullVolumeText, isMeasured, worstFirst, wrongAnswers } from '../../results/run/index.ts';
-import type { MeasuredRun, Probe, Reason, Threshold, Verdict } from '../../results/run/index.ts';
+import type { Check, MeasuredRun, Probe, Reason, Threshold, Verdict } from '../../results/run/index.ts';
 import type { DiskCheck, Unsafe } from '../disk/shapes.ts';
 import { unsafeVolume } from '../disk/volume.ts';
 import type { Ruling } from '../ruling.ts';
@@ -8,13 +8,20 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { DISK_METRICS, memberChecks } from './disks.ts';
 import { type Excuse, excuseForElections, excuseForMiss, meets } from './excuses.ts';
 
+/** Why a miss need not be the target's fault, and the code of that. */
+interface Excused {
+  readonly excuse?: Excuse | undefined;
+  readonly doubt?: Excuse['doubt'] | undefined;
+}
+
 /** `metric` is the path of the figure in the Run. */
 export type RunRuling = { readonly metric: string; readonly verdict: Verdict } & (
-  | Ruling<'nothing-measured' | 'cut-short' | 'volume-full' | 'audit' | 'probe' | 'modelled-fault'>
+  | Ruling<'nothing-measured' | 'cut-short' | 'volume-full' | 'audit' | 'modelled-fault'>
+  | Ruling<'probe', { doubt: Check['doubt'] }>
   | Ruling<'unsafe-volume', { unsafe: Unsafe }>
-  | Ruling<'member-disk', { check: DiskCheck }>
-  | Ruling<'limit', { threshold: Threshold; excuse?: Excuse | undefined }>
-  | Ruling<'elections', { measured: number; excuse: Excuse | undefined }>
+  | Ruling<'member-disk', { check: DiskCheck; doubt: DiskCheck['doubt'] }>
+  | Ruling<'limit', Excused & { threshold: Threshold }>
+  | Ruling<'elections', Excused & { measured: number }>
   | Ruling<'metrics-end' | 'no-metrics', { members: readonly string[] }>
 );
 

@@ -10,7 +10,7 @@ import { checkRow, checkText, remedyText, shortageWords } from '../disk-checks.t
 import { worded, type Wording } from '../wording.ts';
 import { atText, beforeChangesText, changedText, type Parts, syncTexts, timesText } from './phrases.ts';
 
-export const COMMIT_STEP = remedyText('faster-commits')!.slice(0, -1);
+export const COMMIT_STEP = remedyText('faster-commits').slice(0, -1);
 
 const NOUNS = { syncs: 'WAL sync', commits: 'database commit' };
 
@@ -61,8 +61,8 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
       beforeChangesText(context, changesAfterStalls, stall),
     ];
     const steps = neighbour ? [moveStep(neighbour)] : probeSteps(disk.member.info);
-    if (doubt === 'consequence') {
-      const because = `the syncs of ${member} were slow, which can be a consequence`;
+    if (doubt !== undefined) {
+      const because = { consequence: `the syncs of ${member} were slow, which can be a consequence` }[doubt];
       return { because, detail, omitsChanges: true, evidence, steps };
     }
     const { length } = context.members;

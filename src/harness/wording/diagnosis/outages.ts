@@ -108,9 +108,10 @@ export const QUOTA: Wording<QuotaCause, Parts, Case> = {
     extent: `${atText(timeline, fromS)}, so etcd refused all writes${atText(timeline, toS, 'until')}`,
     evidence: [quoteText(timeline, event)],
     steps: [
-      remedy === 'clear-alarm'
-        ? `If the alarm is still raised, free space and clear it: ${clusterRunbook('recover-space', timeline)}`
-        : 'Find the quota that the cluster needs: etcdmark plan',
+      {
+        'clear-alarm': `If the alarm is still raised, free space and clear it: ${clusterRunbook('recover-space', timeline)}`,
+        'plan-quota': 'Find the quota that the cluster needs: etcdmark plan',
+      }[remedy],
     ],
   }),
   'near-quota': ({ measured, isFull, last }, { timeline }) => ({

@@ -171,9 +171,10 @@ export const NETWORK: Wording<NetworkCause, Parts, Case> = {
     ...slowLinks(found, context),
   }),
   'slow-round-trips': ({ member, measured, slow, doubt }, { timeline }) => ({
-    because: doubt
-      ? `either ${member} or its network was slow`
-      : `the network between ${member} and the other members was slow`,
+    because: {
+      'slow-member': `either ${member} or its network was slow`,
+      none: `the network between ${member} and the other members was slow`,
+    }[doubt ?? 'none'],
     opening: doubt && 'inconclusive',
     detail: `Half of the round trips took over ${formatMs(measured)}`,
     evidence: slow.map(roundTripText),
@@ -191,9 +192,11 @@ export const NETWORK: Wording<NetworkCause, Parts, Case> = {
     extent: ` ${timesText(count)}`,
     evidence: events.slice(0, SHOWN_PEERS).map((event) => quoteText(timeline, event)),
     steps: [
-      remedy === 'cluster-id'
-        ? 'They belong to different clusters: find the member that was started with an empty or an old data directory'
-        : 'Check the peer certificates: their expiry, their names and their CA',
+      {
+        'cluster-id':
+          'They belong to different clusters: find the member that was started with an empty or an old data directory',
+        certificates: 'Check the peer certificates: their expiry, their names and their CA',
+      }[remedy],
     ],
   }),
 };

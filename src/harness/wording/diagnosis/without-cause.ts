@@ -69,9 +69,11 @@ const NO_CAUSE: Wording<NoCause, Words, Case> = {
     text: `Inconclusive: the metrics of the disk are missing for ${namesText(on)}. Nothing else was wrong.`,
     evidence: failed.map(({ member, metricsError }) => `${member}: ${metricsError}`),
     steps: [
-      remedy === 'metrics-endpoints'
-        ? "Name the addresses of etcd's --listen-metrics-urls: --metrics-endpoints HOST:2381, or HOST:2383 since Talos 1.14"
-        : 'Give metrics that include etcd_disk_wal_fsync_duration_seconds_bucket',
+      {
+        'metrics-endpoints':
+          "Name the addresses of etcd's --listen-metrics-urls: --metrics-endpoints HOST:2381, or HOST:2383 since Talos 1.14",
+        'wal-metric': 'Give metrics that include etcd_disk_wal_fsync_duration_seconds_bucket',
+      }[remedy],
     ],
   }),
   'unexplained-changes': ({ count, isSinceStart, remedies }, context) =>

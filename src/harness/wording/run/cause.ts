@@ -40,7 +40,7 @@ function forRun(
   largerQuotaBytes: number,
 ): Partial<Words> {
   const { target } = run;
-  const alone = remedyText('shared', { hasLinks: target.links !== undefined })!;
+  const alone = remedyText('shared', { hasLinks: target.links !== undefined });
   if (found.cause === 'quota' && target.kind !== 'endpoints') {
     const flag = `--quota-backend-bytes=${largerQuotaBytes}`;
     return { steps: [`Start the members with a larger quota: --etcd-flag=${flag}`] };

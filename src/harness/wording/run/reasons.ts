@@ -71,7 +71,8 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
 };
 
 export function wordedReason(ruling: RunRuling, run: MeasuredRun): Reason {
-  const { metric, verdict, doubt } = ruling;
+  const { metric, verdict } = ruling;
+  const doubt = 'doubt' in ruling ? ruling.doubt : undefined;
   const words = worded(REASONS, ruling, run);
   const text = [words.row && `${rowText(words.row)}.`, words.note].filter(Boolean).join(' ');
   return { metric, verdict, text, ...definedOf({ doubt, ...words }) };
@@ -88,23 +89,31 @@ function probeWords(probe: Probe): Words {
   return { note: `${opening}. ${check.text}.`, next: probe.next };
 }
 
-const EXCUSES: Wording<Excuse, string, MeasuredRun> = {
-  'short-of-cpu': ({ shortage }) =>
-    `${capitalized(shortageWords(shortage).because)}: ${shortageWords(shortage).detail}.`,
-  'shared-disk': (_, { target }) => `${sharedDiskText(target.members)}.`,
-  'late-generator': ({ measured }) =>
-    `The load generator was up to ${formatMs(measured)} late (p99), so the target may have met the limit.`,
-  'only-generator-slow': () =>
-    'The members answered other reads quickly meanwhile, so the target may have met its limits.',
-  'generator-at-limit': (_, { generator: { because = [] } }) =>
-    `The load generator was at its limit${because.length === 0 ? '' : ` (${because.map(({ text }) => text).join('; ')})`}, so the target may manage this rate.`,
+const EXCUSES: Wording<Excuse, Record<'note' | 'next', string>, MeasuredRun> = {
+  'short-of-cpu': ({ shortage }) => {
+    const { because, detail, next } = shortageWords(shortage);
+    return { note: `${capitalized(because)}: ${detail}.`, next };
+  },
+  'shared-disk': (_, { target }) => ({
+    note: `${sharedDiskText(target.members)}.`,
+    next: remedyText('shared', { hasLinks: target.links !== undefined }),
+  }),
+  'late-generator': ({ measured }) => ({
+    note: `The load generator was up to ${formatMs(measured)} late (p99), so the target may have met the limit.`,
+    next: MORE_CPUS,
+  }),
+  'only-generator-slow': () => ({
+    note: 'The members answered other reads quickly meanwhile, so the target may have met its limits.',
+    next: MORE_CPUS,
+  }),
+  'generator-at-limit': (_, { generator: { because = [] } }) => ({
+    note: `The load generator was at its limit${because.length === 0 ? '' : ` (${because.map(({ text }) => text).join('; ')})`}, so the target may manage this rate.`,
+    next: MORE_CPUS,
+  }),
 };
 
 function excuseWords(excuse: Excuse | undefined, run: MeasuredRun): Words {
-  if (excuse === undefined) return {};
-  const own = excuse.id === 'short-of-cpu' ? shortageWords(excuse.shortage).next : undefined;
-  const next = own ?? remedyText(excuse.doubt, { hasLinks: run.target.links !== undefined }) ?? MORE_CPUS;
-  return { note: worded(EXCUSES, excuse, run), next };
+  return excuse === undefined ? {} : worded(EXCUSES, excuse, run);
 }
 
 const COMPARISONS = { '<': 'below', '<=': 'at most', '>': 'above', '>=': 'at least', '=': 'exactly' };
