@@ -8,7 +8,7 @@ import { installationAt } from '../host/installation.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { type ControlClient, type ControlOptions, withControl } from './control/index.ts';
 import { leaderlessMembers } from './leaderless.ts';
-import { findStandIns, StandInError } from './stand-in.ts';
+import { askMemberLists, findStandIns, StandInError } from './stand-in.ts';
 import type { StoredMember } from './stored-members.ts';
 import { attempt } from '../host/tree.ts';
 
@@ -64,11 +64,14 @@ export async function listMembers(control: ControlClient): Promise<Listing> {
   const answers = await Promise.allSettled(named.map((endpoint) => control.at(endpoint).status({})));
   if (answers.every((one) => one.status === 'rejected')) throw answers[0]!.reason;
   const statuses = new Map(answers.flatMap((one, i) => (one.status === 'fulfilled' ? [[named[i]!, one.value]] : [])));
-  const [standIn] = await findStandIns(control, [...statuses.keys()]);
+  const answering = [...statuses.keys()];
+  const lists = await askMemberLists(control, answering);
+  const [standIn] = findStandIns(answering, lists);
   if (standIn !== undefined) throw new StandInError(standIn);
   const ids = named.map((endpoint) => statuses.get(endpoint)?.header?.memberId);
-  // A member answers this from its own data, so it works without a leader.
-  const listed = await control.memberList({ linearizable: false });
+  const list = lists.find(({ status }) => status === 'fulfilled') ?? lists[0]!;
+  if (list.status === 'rejected') throw list.reason;
+  const listed = list.value;
   const members = listed.members.map(({ id, name, clientUrls, peerUrls, isLearner }) => {
     const endpoint = named[ids.indexOf(id)] ?? clientUrls[0] ?? '';
     return { name, id: id.toString(16), endpoint, clientUrls, peerUrls, isLearner };

@@ -3,6 +3,7 @@
  *
  * Source: etcd, server/proxy/grpcproxy; kine, pkg/server.
  */
+import type { Message } from '../../common/api/index.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import type { ControlClient } from './control/index.ts';
 
@@ -34,12 +35,15 @@ export class StandInError extends OperationError {
   }
 }
 
-/** An endpoint that does not tell its members counts as a member. */
-export async function findStandIns(
-  control: ControlClient,
-  endpoints: readonly string[] = control.endpoints.map(({ text }) => text),
-): Promise<StandIn[]> {
-  const lists = await Promise.allSettled(endpoints.map((one) => control.at(one).memberList({ linearizable: false })));
+type MemberList = PromiseSettledResult<Message<'MemberListResponse'>>;
+
+/** A member answers this from its own data, so it works without a leader. */
+export function askMemberLists(control: ControlClient, endpoints: readonly string[]): Promise<MemberList[]> {
+  return Promise.allSettled(endpoints.map((one) => control.at(one).memberList({ linearizable: false })));
+}
+
+/** `lists` has the answer of each endpoint. One that does not tell its members counts as a member. */
+export function findStandIns(endpoints: readonly string[], lists: readonly MemberList[]): StandIn[] {
   return lists.flatMap((list, i): StandIn[] => {
     const members = list.status === 'fulfilled' ? list.value.members : [];
     if (members.length === 0 || members.some(({ id }) => id !== 0n)) return [];
@@ -49,7 +53,8 @@ export async function findStandIns(
 
 /** The endpoints that are a grpc-proxy. Throws for kine, which refuses the reads and the cleanup that etcdmark needs. */
 export async function findProxies(control: ControlClient): Promise<string[]> {
-  const standIns = await findStandIns(control);
+  const endpoints = control.endpoints.map(({ text }) => text);
+  const standIns = findStandIns(endpoints, await askMemberLists(control, endpoints));
   const kine = standIns.find(({ program }) => program === 'kine');
   if (kine !== undefined) throw new StandInError(kine);
   return standIns.map(({ endpoint }) => endpoint);

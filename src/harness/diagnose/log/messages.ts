@@ -159,13 +159,18 @@ function slowRequest({ fields, message }: Entry, found: RegExpExecArray): Happen
   );
   const request =
     textOf(fields['request']) ?? /request "(.*?)" (?:with result|took)/.exec(message)?.[1]?.replaceAll('\\"', '"');
-  const [first] = request?.matchAll(KEY) ?? [];
+  const resources: (string | undefined)[] = [];
+  const text = request?.replace(KEY, (_, field: string, key: string) => {
+    const { resource, shown } = describeKey(key);
+    resources.push(resource);
+    return `${field}:"${shown}"`;
+  });
   return {
     kind: bytes >= LARGE_READ_BYTES ? 'large-read' : 'slow-request',
     ms: msOf(fields['took'] ?? found[1] ?? found[2]),
     bytes,
-    resource: first && describeKey(first[2]!).resource,
-    text: request?.replace(KEY, (_, field: string, key: string) => `${field}:"${describeKey(key).shown}"`),
+    resource: resources[0],
+    text,
   };
 }
 
