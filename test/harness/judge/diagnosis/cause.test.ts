@@ -266,8 +266,8 @@ describe('the cause', () => {
   });
 
   it('is unknown without metrics', () => {
-    const { cause, remedy } = findCause(timeline({ sample: () => ({ metricsError: '/metrics answers 404' }) }));
-    expect([cause, remedy]).toEqual(['unknown', 'metrics-endpoints']);
+    const found = findCause(timeline({ sample: () => ({ metricsError: '/metrics answers 404' }) }));
+    expect(found).toMatchObject({ cause: 'unknown', remedy: 'metrics-endpoints' });
   });
 
   it('is unknown if no member could be read', () => {
