@@ -186,6 +186,7 @@ function inputsOf({ cluster, objects = [], peerRttMs }: PlanOptions): Input[] {
     {
       name: `a round trip of up to ${formatMs(peerRttMs ?? rttAcrossZones.value)}`,
       origin: peerRttMs === undefined ? 'assumed' : 'given',
+      id: 'round-trip',
     },
   ];
 }

@@ -1,10 +1,10 @@
 /** What a gate has covered, and what it has not. */
-import { COVERAGE_NOTE, type MetricResult } from '../results/gate.ts';
+import type { MetricResult } from '../results/gate.ts';
 import { isAllocation, isMemory, isOfStage, metricOf, STAGE_METRICS, type MetricName } from '../judge/gate/metrics.ts';
 import { formatBytes } from '../results/run/index.ts';
 import type { GatePlan, Scenario } from './scenarios.ts';
 
-/** Only what has a metric that can fail the gate counts as covered. */
+/** What was covered, and then what was not. Only what has a metric that can fail the gate counts as covered. */
 export function coverageNotes(
   plan: GatePlan,
   scenarioOf: ReadonlyMap<MetricName, Scenario>,
@@ -28,7 +28,7 @@ export function coverageNotes(
   if (covered.length === 0) return [];
   const missing = [...plan.leftOut, ...subjects.filter(({ isJudged }) => !isJudged).map(({ text }) => text)];
   return [
-    `${COVERAGE_NOTE}${covered.join('; ')}. The database ${databaseText(plan)}.`,
+    `Covered: ${covered.join('; ')}. The database ${databaseText(plan)}.`,
     ...(missing.length === 0 ? [] : [`Not covered: ${missing.join('; ')}.`]),
   ];
 }

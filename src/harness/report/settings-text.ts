@@ -56,6 +56,16 @@ export function aboveDefaults(recommendations: readonly Advised[], format: Setti
  * value is unknown is only a comment. The timeouts come both or not at all, because etcd does not start unless they fit each other.
  */
 export function pasteText(recommendations: readonly Advised[], format: SettingFormat): string {
+  const { values, comments } = toPaste(recommendations, format);
+  if (Object.keys(values).length > 0) return settingsText(values, format) + comments;
+  return comments || '# Change nothing: no measurement calls for a higher value.\n';
+}
+
+/** The values to set, and comments on the other settings. */
+export function toPaste(
+  recommendations: readonly Advised[],
+  format: SettingFormat,
+): { values: Record<string, number>; comments: string } {
   const defaults = defaultsOf(format);
   const minimums = minimumsOf(recommendations, defaults);
   const values: Record<string, number> = {};
@@ -75,8 +85,7 @@ export function pasteText(recommendations: readonly Advised[], format: SettingFo
       comments += `# ${setting}: ${need}. Check the present value, and keep it if it is higher.\n`;
     } else values[setting] = value;
   }
-  if (Object.keys(values).length > 0) return settingsText(values, format) + comments;
-  return comments || '# Change nothing: no measurement calls for a higher value.\n';
+  return { values, comments };
 }
 
 function minimumsOf(recommendations: readonly Advised[], defaults: typeof RAISED_ONLY): typeof RAISED_ONLY {

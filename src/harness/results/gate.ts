@@ -111,6 +111,8 @@ export const GateSchema = documentOf('gate', {
   ...MEASUREMENT,
   /** What was covered, and what must be done by hand. */
   notes: texts,
+  /** The place in `notes` of the one that says what was covered. */
+  coverageNoteIndex: z.int().nonnegative().optional(),
   cluster: StatedClusterSchema.optional(),
   /** Only if both sides start the same program: the flags and settings in which they differ. */
   changes: texts.optional(),
@@ -177,6 +179,3 @@ export type Series = z.infer<typeof SeriesSchema>;
 /** `warnings`: what was skipped. */
 export const HistorySchema = documentOf('history', { series: listOf(SeriesSchema, 1), warnings: texts });
 export type History = z.infer<typeof HistorySchema>;
-
-/** Gate files keep their notes as text. The one about what was covered starts so. */
-export const COVERAGE_NOTE = 'Covered: ';

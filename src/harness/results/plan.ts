@@ -232,7 +232,8 @@ export const PlanSchema = PlanWithoutOrderSchema.extend({
   profile: text.optional(),
   ...PaceSchema.shape,
   /** What the plan rests on. `given`: by a flag or a learned profile. */
-  inputs: listOf(object({ name: text, origin: z.enum(['measured', 'given', 'assumed']) })),
+  /** Only the round trip between the members has an `id`: `round-trip`. */
+  inputs: listOf(object({ name: text, origin: z.enum(['measured', 'given', 'assumed']), id: text.optional() })),
   warnings: texts,
   target: OrderedSchema.optional(),
 });

@@ -4,6 +4,8 @@
  */
 import type { Result } from '../report/index.ts';
 import type { MeasuredHost } from '../results/fleet.ts';
+import type { GateDocument } from '../results/gate.ts';
+import type { Plan } from '../results/plan.ts';
 import type { Probe, Run } from '../results/run/index.ts';
 import { upgradedProbe } from './upgrade-probe.ts';
 import { upgradedRun, withHeadroom } from './upgrade-run.ts';
@@ -25,6 +27,13 @@ export function upgraded(result: Result): Result {
       return { ...withHistory(result), probes: result.probes.map(upgradedProbe) };
     case 'fleet':
       return { ...result, hosts: result.hosts.map(upgradedHost) };
+    case 'plan':
+      // The earliest plans have neither an order nor inputs.
+      return Object.hasOwn(result, 'order') ? { ...result, inputs: result.inputs.map(withInputId) } : result;
+    case 'gate':
+      return withCoverageIndex(result);
+    case 'gate-self-test':
+      return { ...result, documents: result.documents.map(withCoverageIndex) };
     default:
       return result;
   }
@@ -47,4 +56,15 @@ function withHistory<Holder extends { readonly kind: string; readonly history?: 
   holder: Holder,
 ): Holder {
   return holder.history === undefined ? holder : { ...holder, history: holder.history.map(upgradedProbe) };
+}
+
+/** Earlier releases stored only the words for an input. */
+function withInputId(input: Plan['inputs'][number]): Plan['inputs'][number] {
+  return input.name.startsWith('a round trip') ? { ...input, id: input.id ?? 'round-trip' } : input;
+}
+
+/** Earlier releases did not store which note says what was covered. */
+function withCoverageIndex<Gate extends Pick<GateDocument, 'notes' | 'coverageNoteIndex'>>(gate: Gate): Gate {
+  const index = gate.notes.findIndex((note) => note.startsWith('Covered: '));
+  return index === -1 ? gate : { ...gate, coverageNoteIndex: gate.coverageNoteIndex ?? index };
 }

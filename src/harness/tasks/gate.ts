@@ -185,6 +185,7 @@ async function gateOf(
     ...definedOf({ changes: changesBetween(args.baseline, args.candidate) }),
     startedAt,
     notes: [...notes, ...coverage, ...worded.notes, ...warnings, ...(stored?.notes ?? []), ...unusedThresholds(loads)],
+    ...(coverage.length > 0 && { coverageNoteIndex: notes.length }),
     ...(stored && { explanation: stored.explanation }),
     command: commandText(context.argv),
     environment: environmentOf(context.version, args.label),

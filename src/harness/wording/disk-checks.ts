@@ -173,8 +173,10 @@ export function flushesText(flushes: number, syncs: number): string {
   return `The disk has a volatile write cache, but the kernel counted ${counted} during ${formatCount(syncs)} syncs`;
 }
 
+type CheckFigures = Omit<DiskCheck, 'doubt' | 'remedy'>;
+
 /** Of a write wait that was not timed, only the share of the time over the limit is known. */
-function isShareOfTime({ id, measured, slowShare }: DiskCheck): boolean {
+function isShareOfTime({ id, measured, slowShare }: CheckFigures): boolean {
   return id === 'write-wait' && measured === undefined && slowShare !== undefined;
 }
 
@@ -183,7 +185,7 @@ export function whyItWarns({ id, isWarning }: Pick<Check, 'id' | 'isWarning'>): 
   return id === 'stall' && isWarning ? '; it can delay a heartbeat' : '';
 }
 
-export function checkRow(check: DiskCheck): NonNullable<Reason['row']> {
+export function checkRow(check: CheckFigures, name = NAMES[check.id].name): NonNullable<Reason['row']> {
   const { id, member, fromS, toS = 0, measured, needed = 0, unit, slowShare, bound, isTarget } = check;
   const format = (value: number): string => formatCheck(value, unit);
   const where =
@@ -195,7 +197,7 @@ export function checkRow(check: DiskCheck): NonNullable<Reason['row']> {
   }
   const figure = measured === undefined ? 'not measured' : besideLimit(measured, needed, format);
   return {
-    name: NAMES[id].name + where,
+    name: name + where,
     value: id === 'stall' && bound ? `${bound} ${figure}` : figure,
     limit: `${isTarget ? 'should' : 'must'} be ${unit === 'ms' ? 'below' : 'at least'} ${format(needed)}${whyItWarns(check)}`,
   };

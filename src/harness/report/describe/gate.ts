@@ -4,7 +4,7 @@ import { isOfStage, metricOf } from '../../judge/gate/metrics.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
 import { LEAST_ROUNDS } from '../../judge/gate/rounds.ts';
 import { floored, limitOf } from '../../judge/gate/worse.ts';
-import { COVERAGE_NOTE, type GateDocument, type MetricResult, type Round } from '../../results/gate.ts';
+import type { GateDocument, MetricResult, Round } from '../../results/gate.ts';
 import { countOf, formatMs, formatNumber, formatSeconds, formatShare, holdsForText } from '../../results/run/index.ts';
 import { logRatios, ratioOf } from '../../results/stats/index.ts';
 import {
@@ -93,7 +93,11 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
         ),
       ),
       snapshotTable({ Baseline: gate.baseline.snapshot, Candidate: gate.candidate.snapshot }),
-      list([disk, ...gate.notes.filter(isCoverage), labels && `Labels: ${labels}`].filter(Boolean)),
+      list(
+        [disk, ...gate.notes.filter((_, i) => i === gate.coverageNoteIndex), labels && `Labels: ${labels}`].filter(
+          Boolean,
+        ),
+      ),
     ),
     runAgain(gate.command, environment),
   ];
@@ -175,7 +179,7 @@ function gateSummary(gate: ResultOf<'gate'>): Pick<AnswerBlock, 'verdict' | 'tex
     holdsForText(gate.cluster),
     shown.some((one) => !isOfStage(one.metric) && mediansDiffer(one)) && PAIRED,
     // The list of what was covered is long, and stands in the details.
-    ...gate.notes.filter((note) => !isCoverage(note)),
+    ...gate.notes.filter((_, i) => i !== gate.coverageNoteIndex),
   ];
   const problems = gate.results.filter((one) => isProblem(one) && one !== deciding);
   const notes: Item[] = [
@@ -185,10 +189,6 @@ function gateSummary(gate: ResultOf<'gate'>): Pick<AnswerBlock, 'verdict' | 'tex
   const checks = [...shown.map(checkRow), ...restRows];
   const next = nextSteps(gate).map((step) => nextStepText(step, gate.changes));
   return { verdict: gate.verdict, text, checks, notes, next };
-}
-
-function isCoverage(note: string): boolean {
-  return note.startsWith(COVERAGE_NOTE);
 }
 
 function hasFigures({ baseline, candidate }: MetricResult): boolean {

@@ -100,7 +100,8 @@ function takeText(plan: Plan, chosen: Offer): Worded {
   const isCheaper = price !== null && disks.some((disk) => (disk.pricePerMonth ?? 0) > price);
   const mayLack = (chosen.withCredits?.iops ?? chosen.iops ?? Infinity) < order.iops;
   const verb = verdict === 'pass' ? 'Take' : 'Try';
-  const take = disks.length > MOST_DISKS && title.startsWith('EBS') ? `On AWS, ${verb.toLowerCase()}` : verb;
+  const isEbs = chosen.confidence !== 'measured' && /^(gp|io)\d/.test(name);
+  const take = disks.length > MOST_DISKS && isEbs ? `On AWS, ${verb.toLowerCase()}` : verb;
   const why =
     tiedWith.length > 0
       ? `: it is a tie, ${isProbablySlow(chosen) ? 'and their syncs are probably too slow for etcd' : 'because nothing known tells them apart'}`

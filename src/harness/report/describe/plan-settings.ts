@@ -21,7 +21,7 @@ export function quotaToSet(plan: Plan): number {
 /** Timeouts may be set higher already, as by k3s. */
 export function settingsFacts(plan: Plan): Fact[] {
   const [heartbeat, election] = ['heartbeat-interval', 'election-timeout'].map((name) => formatMs(valueOf(plan, name)));
-  const roundTrip = plan.inputs.find(({ name }) => name.startsWith('a round trip'));
+  const roundTrip = plan.inputs.find(({ id }) => id === 'round-trip');
   const assumed = roundTrip?.origin === 'assumed' && `${roundTrip.name} is assumed`;
   return [
     ['Timeouts', joined([`at least heartbeat ${heartbeat}, election timeout ${election}`, assumed], '; ')],

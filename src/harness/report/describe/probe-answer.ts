@@ -11,10 +11,11 @@ import {
   formatSeconds,
   formatShare,
   holdsForText,
+  type Check,
   type Probe,
 } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS, warningRole } from '../../judge/index.ts';
-import { checkNames } from '../../wording/disk-checks.ts';
+import { checkRow, rowText } from '../../wording/disk-checks.ts';
 import type { Item } from '../blocks.ts';
 import { ifKnown, joined, labelsOf, orDash } from './parts.ts';
 import { capacityParts } from './probe-capacity.ts';
@@ -137,13 +138,20 @@ export function p99Name(probe: Probe): string {
   return `${capitalized(judgedName(probe))} p99`;
 }
 
+/** The stored text calls the figure a WAL fsync p99, whatever the recipe judged. The other words of an early release stay. */
+function p99CheckText(check: Check, name: string): string {
+  const figures = { ...check, id: 'wal-fsync' } as const;
+  const isWordedAsToday = check.text === rowText(checkRow(figures));
+  return isWordedAsToday ? rowText(checkRow(figures, name)) : check.text;
+}
+
 /** Each check with its source, the deciding one first, and then the warnings. */
 export function probeReasons(probe: Probe): Item[] {
   const interval = `; ${intervalText(probe)}, ${samplesText(probe)}`;
-  const checks = checksOf(probe).map(({ id, verdict, isWarning, text, source }): Item => ({
-    mark: isWarning ? 'warning' : verdict,
-    text: id === 'wal-fsync' ? `${text.replace(checkNames(id).name, p99Name(probe))}${interval}.` : `${text}.`,
-    aside: `Source: ${source}.`,
+  const checks = checksOf(probe).map((check): Item => ({
+    mark: check.isWarning ? 'warning' : check.verdict,
+    text: check.id === 'wal-fsync' ? `${p99CheckText(check, p99Name(probe))}${interval}.` : `${check.text}.`,
+    aside: `Source: ${check.source}.`,
   }));
   const warnings = probe.warnings
     // The checks say the same.

@@ -1,7 +1,14 @@
 /** The lines that set heartbeat, election timeout and quota, for each way to install etcd. */
 import { type Blocks, detail, folded, note, onPage, paragraph, paste, section } from '../blocks.ts';
 import { leaderLossText } from '../../wording/settings.ts';
-import { aboveDefaults, type Advised, pastedElectionMs, pasteText, type SettingFormat } from '../settings-text.ts';
+import {
+  aboveDefaults,
+  type Advised,
+  pastedElectionMs,
+  pasteText,
+  type SettingFormat,
+  toPaste,
+} from '../settings-text.ts';
 
 export interface PastedCase {
   /** The network that it is for, if the round trip is unknown. */
@@ -29,7 +36,9 @@ export function linesToPaste(cases: readonly PastedCase[], isNew: boolean): Bloc
   const settingsFor = ({ settings }: PastedCase, format: SettingFormat): readonly Advised[] =>
     isNew ? aboveDefaults(settings, format) : settings;
   const textOf = (one: PastedCase, format: SettingFormat): string => pasteText(settingsFor(one, format), format);
-  if (!cases.some((one) => /^--/m.test(textOf(one, 'flags')))) return undefined;
+  const setsAFlag = (one: PastedCase): boolean =>
+    Object.keys(toPaste(settingsFor(one, 'flags'), 'flags').values).length > 0;
+  if (!cases.some(setsAFlag)) return undefined;
   const linesIn = (format: SettingFormat): Blocks =>
     cases.map((one) => {
       const where = one.when && `For members in ${one.when}`;
