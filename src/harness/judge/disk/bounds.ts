@@ -17,8 +17,7 @@ const decoded = new WeakMap<Latency, readonly Step[]>();
 
 /** In ascending order, without empty ones. */
 export function stepsOf(latency: Latency): readonly Step[] {
-  if (latency.buckets) return bucketSteps(latency);
-  if (!decoded.has(latency)) decoded.set(latency, timedSteps(latency));
+  if (!decoded.has(latency)) decoded.set(latency, latency.buckets ? bucketSteps(latency) : timedSteps(latency));
   return decoded.get(latency)!;
 }
 
