@@ -129,7 +129,8 @@ async function* unzipped(file: string): AsyncGenerator<Buffer> {
     if (backup === undefined || other !== undefined) {
       throw new NotUnpacked(`it holds ${files.length} files: unzip it, and name the backup`);
     }
-    if (!backup.isReadable) throw new NotUnpacked('it is encrypted, or not packed with deflate: unzip it first');
+    if (!backup.isReadable)
+      throw new NotUnpacked('it is encrypted, or uses a compression method that etcdmark cannot read: unzip it first');
     yield* backup.chunks();
   } finally {
     zip.close();

@@ -78,9 +78,7 @@ it.each([
   [11.5, false],
 ])('a load of 10.7 s that takes %d s fell behind: %s', async (tookS, isBehind) => {
   const text = await shown({ ...total({ ratePerS: 161 })(RUN), schedule: { plannedS: 10.7, plannedPerS: 540, tookS } });
-  expect(text.includes('fell behind: it reached 161/s and took 36 s, where 540/s for 10.7 s were planned')).toBe(
-    isBehind,
-  );
+  expect(text.includes('meant to send 540/s for 10.7 s, but reached only 161/s and took 36 s')).toBe(isBehind);
   expect(text).toContain('540/s planned');
 });
 

@@ -55,7 +55,10 @@ async function filesInZip(given: string, opened: Zip[]): Promise<LogFile[]> {
     let totalBytes = 0;
     for await (const file of zip.files()) {
       if (file.name.endsWith('/') || HIDDEN.test(file.name.replace(/^\.\//, ''))) continue;
-      if (!file.isReadable) throw new UsageError(`${name} is encrypted, or not packed with deflate: unzip it first`);
+      if (!file.isReadable)
+        throw new UsageError(
+          `${name} is encrypted, or uses a compression method that etcdmark cannot read: unzip it first`,
+        );
       totalBytes += file.sizeBytes;
       assertWithin(INPUT_LIMITS.zippedLogs, totalBytes, name);
       const open = (): Readable => Readable.from(file.chunks());

@@ -151,7 +151,7 @@ function behindNotes(run: Run): Item[] {
   return [
     {
       mark: 'warning',
-      text: `The load fell behind: it reached ${formatRate(run.total.ratePerS)} and took ${formatSeconds(tookS)}, where ${planned} were planned.`,
+      text: `The load fell behind. It was meant to send ${planned}, but reached only ${formatRate(run.total.ratePerS)} and took ${formatSeconds(tookS)}.`,
     },
   ];
 }
@@ -164,7 +164,7 @@ function kneeFigure({ slo, maxRatePerS, intervalPerS, headroom }: Knee): Figure 
   return {
     label: headroom?.isLowerBound ? 'Knee, at least' : 'Knee',
     value,
-    note: `${maxRatePerS === null ? slo : `meets ${slo}`}${beyond}`,
+    note: `${maxRatePerS === null ? `no rate met ${slo}` : `meets ${slo}`}${beyond}`,
   };
 }
 
