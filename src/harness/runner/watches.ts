@@ -69,11 +69,11 @@ export function supportsProgress(version: string): boolean {
   return minor > 5;
 }
 
-/** Events count as missing if none arrives for this long. Source: assumed, far above healthy delivery. */
-const MAX_SILENCE_MS = 10_000;
+/** Events may arrive this long after the last answer before they count as missing. Source: assumed, far above healthy delivery. A slow follower could take an hour. */
+const CATCH_UP_MS = 10_000;
 const CHECK_EVERY_MS = 100;
 
-/** Resolves with the report of the watches when they have delivered every write, or no longer come closer to that. A slow watch has lost nothing. */
+/** Resolves with the report of the watches when they have delivered every write, or after `CATCH_UP_MS`. */
 export async function caughtUpWatches(
   watchers: readonly Generator[],
   ledgers: readonly LedgerReport[],
@@ -81,20 +81,17 @@ export async function caughtUpWatches(
   clock: Clock,
 ): Promise<WatchReport | undefined> {
   if (watchers.length === 0) return undefined;
+  const deadlineMs = clock.nowMs() + CATCH_UP_MS;
   const leastEvents = new Map<string, number>();
-  const missingEvents = (watch: WatchReport['watches'][number]): number => {
-    if (watch.ended !== undefined) return 0;
-    const range = `${watch.key}@${watch.startRevision}`;
-    const least = leastEvents.get(range) ?? expectedEvents(ledgers, keyspace, watch.key, watch.startRevision).least;
-    leastEvents.set(range, least);
-    return Math.max(0, least - eventsOfWrites(watch, ledgers, keyspace));
-  };
-  let best = { missing: Infinity, sinceMs: clock.nowMs() };
   for (;;) {
     const report = await reportOfWatches(watchers);
-    const missing = sum(report.watches, missingEvents);
-    if (missing < best.missing) best = { missing, sinceMs: clock.nowMs() };
-    if (missing === 0 || clock.nowMs() - best.sinceMs > MAX_SILENCE_MS) return report;
+    const haveCaughtUp = report.watches.every((watch) => {
+      const range = `${watch.key}@${watch.startRevision}`;
+      const least = leastEvents.get(range) ?? expectedEvents(ledgers, keyspace, watch.key, watch.startRevision).least;
+      leastEvents.set(range, least);
+      return eventsOfWrites(watch, ledgers, keyspace) >= least || watch.ended !== undefined;
+    });
+    if (haveCaughtUp || clock.nowMs() > deadlineMs) return report;
     await pause(clock, CHECK_EVERY_MS);
   }
 }
@@ -181,7 +178,9 @@ export function auditWatches(report: WatchReport, ledgers: readonly LedgerReport
       violations.push(`${name} ended: ${watch.ended}`);
     } else if (events < least) {
       gaps += least - events;
-      violations.push(`${name} delivered ${events} events for at least ${least} writes`);
+      violations.push(
+        `${name} had delivered only ${events} of ${least} events ${CATCH_UP_MS / 1_000} s after the load`,
+      );
     } else if (events > most) {
       disorders += events - most;
       violations.push(`${name} delivered ${events} events for at most ${most} writes`);

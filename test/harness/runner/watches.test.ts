@@ -24,24 +24,25 @@ describe('a watch that is 60 events behind when the load ends', () => {
   for (let object = 0; object < 60; object++) ledger.acknowledged({ kind: 'create', space: 0, object }, object + 1);
   const ledgers = [ledger.report()];
 
-  /** It gets one event a second, until it has `maxEvents`. */
-  async function audited(maxEvents: number) {
+  async function audited(eventsPerS: number) {
     const clock = new ManualClock();
     const watch = { name: 'w', key: '/p/events/', startRevision: 0, gaps: 0, disorders: 0, violations: [] };
     const report = () => {
       setImmediate(() => clock.advance(1_000));
-      const events = Math.min(maxEvents, clock.nowMs() / 1_000);
+      const events = (eventsPerS * clock.nowMs()) / 1_000;
       return Promise.resolve({ kind: 'watch', watches: [{ ...watch, events }], delivery: [] });
     };
     const last = await caughtUpWatches([{ report } as unknown as Generator], ledgers, keyspace, clock);
-    return { gaps: auditWatches(last!, ledgers, keyspace).gaps, waitedS: clock.nowMs() / 1_000 };
+    return auditWatches(last!, ledgers, keyspace).violations;
   }
 
-  it('has lost nothing if it catches up slowly', async () => {
-    expect(await audited(60)).toEqual({ gaps: 0, waitedS: 60 });
+  it('has missed nothing if it catches up within ten seconds', async () => {
+    expect(await audited(6)).toEqual([]);
   });
 
-  it('has lost the rest if nothing more arrives for ten seconds', async () => {
-    expect(await audited(20)).toEqual({ gaps: 40, waitedS: 31 });
+  it('is not waited for any longer, and the message says how long it had', async () => {
+    expect(await audited(1)).toEqual([
+      'watch "w" on /p/events/ had delivered only 11 of 60 events 10 s after the load',
+    ]);
   });
 });
