@@ -9,7 +9,17 @@ import { checkText } from '../disk-checks.ts';
 import { worded, type Wording } from '../wording.ts';
 import { clusterRunbook, localText } from './commands.ts';
 import { COMMIT_STEP } from './disk.ts';
-import { atText, namesText, observedText, present, quoteText, slowCallsText, spanText, syncTexts, timesText } from './phrases.ts';
+import {
+  atText,
+  namesText,
+  observedText,
+  present,
+  quoteText,
+  slowCallsText,
+  spanText,
+  syncTexts,
+  timesText,
+} from './phrases.ts';
 
 type Words = Pick<Answer, 'text' | 'evidence' | 'steps'>;
 
