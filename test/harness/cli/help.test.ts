@@ -2,12 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
 
-/** An example is never broken, so that it can be pasted. */
-function tooWide(help: string): string[] {
-  const lines = help.slice(0, help.indexOf('Examples:')).split('\n');
-  return lines.filter((line) => line.length > 100);
-}
-
 describe('help', () => {
   it('names every command', async () => {
     const { stdout, exitCode } = await runCli(['--help']);
@@ -27,19 +21,16 @@ describe('help', () => {
     for (const flag of ['--json', '--quiet', '--verbose', '--no-color', '--debug']) expect(stdout).toContain(flag);
     for (const { flag, isHidden } of Object.values(options))
       expect(stdout.includes(`  ${flag} `), flag).toBe(!isHidden);
-    expect(tooWide(stdout)).toEqual([]);
+    expect((await runCli(['help', ...name.split(' ')])).stdout).toBe(stdout);
   });
 
-  it.each([['plan'], ['fleet', 'probe']])('is the same for help %s', async (...words) => {
-    expect(await runCli(['help', ...words])).toEqual(await runCli([...words, '--help']));
+  it('stays within 100 columns', async () => {
+    for (const { name } of new Set([...COMMANDS, ...called])) {
+      const { stdout } = await runCli([...name.split(' '), '--help']);
+      const options = stdout.slice(0, stdout.indexOf('Examples:')).split('\n');
+      expect(options.filter((line) => line.length > 100)).toEqual([]);
+    }
   });
-
-  it.each(COMMANDS.filter((command) => !called.includes(command)))(
-    'of $name stays within 100 columns',
-    async ({ name }) => {
-      expect(tooWide((await runCli([name, '--help'])).stdout)).toEqual([]);
-    },
-  );
 
   it('shows the version', async () => {
     expect((await runCli(['--version'])).stdout).toBe('0.0.0-test\n');

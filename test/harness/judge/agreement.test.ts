@@ -81,7 +81,6 @@ describe('one histogram of syncs', () => {
         expect(others).toEqual({ assess: run, advise: run, diagnose: run, check: run });
         expect([run, 'inconclusive']).toContain(probe);
       }),
-      { numRuns: 25 },
     );
   });
 });

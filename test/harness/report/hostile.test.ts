@@ -71,7 +71,7 @@ describe('strings from outside', () => {
 
 describe('a summary', () => {
   it('stays below the size limit of a step summary', async () => {
-    const violations = Array.from({ length: 5_000 }, (_, i) => `violation ${i} `.repeat(10));
+    const violations = Array.from({ length: 20_000 }, (_, i) => `violation ${i} `.repeat(10));
     const long = { ...run, audit: { ...run.audit!, violations }, findings: [], disk: buildProbe({ samples: 10 }) };
     const warnings = violations.map((text) => ({ code: 'x', text }));
     const summary = await markdownOf(runResult({ ...long, disk: { ...long.disk, warnings } }));
