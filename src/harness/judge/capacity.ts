@@ -48,6 +48,7 @@ function quota({ run, facts }: Case): QuotaSetting {
     fileBytes,
     quotaBytes,
   });
+  const sized = withVolume(advice);
   const sizes = [
     { id: 'planned-quota', measured: plannedQuotaBytes },
     { id: 'present-size', measured: fileBytes },
@@ -61,11 +62,11 @@ function quota({ run, facts }: Case): QuotaSetting {
     ...values,
     ...(isStuck && { answer: 'cannot tell' }),
     volumeBytes: roomFor(Number(values.recommended)),
-    because: [{ id: 'quota', advice: withVolume(advice) }, ...sizes.filter(({ measured }) => measured > 0)],
+    because: [{ id: 'quota', advice: sized }, ...sizes.filter(({ measured }) => measured > 0)],
     need: {
       id: 'quota',
       needed: advice.neededBytes,
-      advice: withVolume(advice),
+      advice: sized,
       loadBytes: ofLoadBytes > Math.max(ofPlanBytes, fileBytes) ? expectedDbBytes : undefined,
     },
   };

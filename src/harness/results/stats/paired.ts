@@ -17,8 +17,10 @@ const MAX_EXACT_PAIRS = 12;
 const memberships: Uint8Array[] = [];
 
 function membership(pair: number): Uint8Array {
-  const random = seededRandom(pair);
-  memberships[pair] ??= Uint8Array.from({ length: 2 ** MAX_EXACT_PAIRS }, (_, i) => (i === 0 ? 0 : random.below(2)));
+  if (memberships[pair] === undefined) {
+    const random = seededRandom(pair);
+    memberships[pair] = Uint8Array.from({ length: 2 ** MAX_EXACT_PAIRS }, (_, i) => (i === 0 ? 0 : random.below(2)));
+  }
   return memberships[pair];
 }
 
