@@ -164,7 +164,7 @@ function kneeFigure({ slo, maxRatePerS, intervalPerS, headroom }: Knee): Figure 
   return {
     label: headroom?.isLowerBound ? 'Knee, at least' : 'Knee',
     value,
-    note: `${maxRatePerS === null ? `no rate met ${slo}` : `meets ${slo}`}${beyond}`,
+    note: `${maxRatePerS === null ? `the objective was ${slo}` : `meets ${slo}`}${beyond}`,
   };
 }
 
