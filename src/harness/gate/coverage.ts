@@ -12,42 +12,57 @@ import {
 import { formatBytes } from '../results/run/index.ts';
 import type { GatePlan, Scenario } from './scenarios.ts';
 
-/** What was covered, and then what was not. Only what has a metric that can fail the gate counts as covered. */
+/** A part of the plan, and which metrics measure it. */
+interface Subject {
+  readonly text: string;
+  readonly includes: (metric: MetricName) => boolean;
+}
+
+/** Lists what can fail the gate, what was not measured, and what was measured but can only warn. */
 export function coverageNotes(
   plan: GatePlan,
   scenarioOf: ReadonlyMap<MetricName, Scenario>,
   results: readonly Pick<MetricResult, 'metric' | 'action' | 'obstacle'>[],
 ): string[] {
-  const judged = results.filter(({ action, obstacle }) => action === 'fail' && !obstacle).map(({ metric }) => metric);
+  const measured = results.filter(({ obstacle }) => !obstacle);
   const limited = results
     .filter(({ obstacle }) => obstacle === 'generator')
     .map(({ metric }) => scenarioOf.get(metric));
-  const subjects = [
+  const subjects: Subject[] = [
     ...plan.scenarios.map((each) => ({
       text: each.subject,
-      isJudged: !limited.includes(each) && judged.some((key) => key !== 'startMs' && scenarioOf.get(key) === each),
+      includes: (key: MetricName) => !limited.includes(each) && key !== 'startMs' && scenarioOf.get(key) === each,
     })),
-    ...stageSubjects(plan, judged),
-    { text: 'CPU time', isJudged: judged.some(isCpuTime) },
-    { text: 'allocations', isJudged: judged.some(isAllocation) },
-    { text: 'memory', isJudged: judged.some((key) => isMemory(key)) },
+    ...stageSubjects(plan, measured),
+    { text: 'CPU time', includes: isCpuTime },
+    { text: 'allocations', includes: isAllocation },
+    { text: 'memory', includes: isMemory },
   ];
-  const covered = subjects.filter(({ isJudged }) => isJudged).map(({ text }) => text);
+  const strictestAction = ({ includes }: Subject): MetricResult['action'] | undefined =>
+    (['fail', 'warn'] as const).find((action) => measured.some((one) => one.action === action && includes(one.metric)));
+  const textsWith = (action: MetricResult['action'] | undefined): string[] =>
+    subjects.filter((subject) => strictestAction(subject) === action).map(({ text }) => text);
+  const [covered, warnOnly, missing] = [
+    textsWith('fail'),
+    textsWith('warn'),
+    [...plan.leftOut, ...textsWith(undefined)],
+  ];
   if (covered.length === 0) return [];
-  const missing = [...plan.leftOut, ...subjects.filter(({ isJudged }) => !isJudged).map(({ text }) => text)];
   return [
     `Covered: ${covered.join('; ')}. The database ${databaseText(plan)}.`,
     ...(missing.length === 0 ? [] : [`Not covered: ${missing.join('; ')}.`]),
+    ...(warnOnly.length === 0 ? [] : [`Measured, but can only warn: ${warnOnly.join('; ')}.`]),
   ];
 }
 
-function stageSubjects({ stage }: GatePlan, judged: readonly MetricName[]): { text: string; isJudged: boolean }[] {
+function stageSubjects({ stage }: GatePlan, measured: readonly Pick<MetricResult, 'metric' | 'action'>[]): Subject[] {
   if (stage === undefined) return [];
-  if (!judged.some(isOfStage)) return [{ text: stage.subject, isJudged: false }];
-  const missing = Object.keys(STAGE_METRICS).filter((key) => !judged.includes(key));
+  const deciding = measured.filter(({ action }) => action === 'fail').map(({ metric }) => metric);
+  if (!deciding.some(isOfStage)) return [{ text: stage.subject, includes: isOfStage }];
+  const others = Object.keys(STAGE_METRICS).filter((key) => !deciding.includes(key));
   return [
-    { text: `${stage.subject} (empty database)`, isJudged: true },
-    ...missing.map((key) => ({ text: `“${metricOf(key).name}”`, isJudged: false })),
+    { text: `${stage.subject} (empty database)`, includes: isOfStage },
+    ...others.map((key) => ({ text: `“${metricOf(key).name}”`, includes: (metric: MetricName) => metric === key })),
   ];
 }
 

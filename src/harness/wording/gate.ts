@@ -115,27 +115,31 @@ const STEP: Wording<NextStep, string> = {
   look: () => 'Review the warnings, which do not fail the gate',
   bisect: ({ profile }) =>
     `To find the commit, let git bisect run this gate with ${profile === undefined ? '' : `--profile ${shellWord(profile)} `}--bisect`,
-  generator: () => 'Use more --generators on a machine with more CPUs, or set action: warn in --rules',
-  'one-sided': () => 'Set up both sides alike, or set action: off in --rules',
-  quieter: () => 'Use a quieter machine, or set a wider margin in --rules',
+  generator: ({ metrics }) =>
+    `Use more --generators on a host with more CPUs, or set action: warn for ${ruleKeys(metrics)} in --rules`,
+  'one-sided': ({ metrics }) => `Set up both sides alike, or set action: off for ${ruleKeys(metrics)} in --rules`,
+  quieter: ({ metrics }) => `Use a quieter host, or set a wider margin for ${ruleKeys(metrics)} in --rules`,
   'more-rounds': ({ minutes, profile }) =>
     `More rounds are needed. Rerun with ${profile === undefined ? '' : `--profile ${profile} `}--time-budget ${minutes}m`,
   'more-pairs': ({ minutes, morePairs, moreS }) =>
     `Deciding needs about ${countOf(morePairs, 'more pair')} (${formatSeconds(Math.ceil(moreS))}). Rerun with --time-budget ${minutes}m`,
 };
 
-const MOST_KEYS = 4;
+const MAX_KEYS = 4;
+
+function ruleKeys(metrics: readonly string[]): string {
+  return metrics.length > MAX_KEYS ? countOf(metrics.length, 'metric') : metrics.join(', ');
+}
 
 /** `changes`: what the sides differ in, if they are the same program. There is no commit to find then. */
 export function nextStepText(step: NextStep, changes?: readonly string[]): string {
-  const text = step.id === 'bisect' && changes ? sameProgramText(changes) : worded(STEP, step, undefined);
-  if ('minutes' in step) return text;
-  const { metrics } = step;
-  return `${text} (for ${metrics.length > MOST_KEYS ? countOf(metrics.length, 'metric') : metrics.join(', ')})`;
+  return step.id === 'bisect' && changes ? sameProgramText(changes, step.metrics) : worded(STEP, step, undefined);
 }
 
-function sameProgramText(changes: readonly string[]): string {
-  if (changes.length === 0) return 'Both sides are the same, so this is a false alarm: raise smallestEffect in --rules';
+function sameProgramText(changes: readonly string[], metrics: readonly string[]): string {
+  if (changes.length === 0) {
+    return `Both sides are the same, so this is a false alarm: raise smallestEffect for ${ruleKeys(metrics)} in --rules`;
+  }
   const remedy = changes.length === 1 ? 'undo that change' : 'gate one change at a time';
   return `The sides differ only in ${changes.join(', ')}: ${remedy}, or accept the cost`;
 }

@@ -70,12 +70,14 @@ describe('the scenarios of a gate', () => {
       ['writeP50Ms', plan.scenarios[1]!],
     ]);
     const result = { verdict: 'pass', text: '', pairs: 9 } as const;
-    const [covered, missing] = coverageNotes(plan, scenarioOf, [
+    const [covered, missing, warnOnly] = coverageNotes(plan, scenarioOf, [
       { ...result, metric: 'watchP50Ms', action: 'warn' },
       { ...result, metric: 'writeP50Ms', action: 'fail' },
     ]);
     expect(covered).toBe('Covered: writes of one client. The database was not filled.');
-    expect(missing).toMatch(/lists \(.*--allow-fill.*compaction.*watch delivery.*memory/);
+    expect(missing).toMatch(/lists \(.*--allow-fill.*compaction.*memory/);
+    expect(missing).not.toContain('watch delivery');
+    expect(warnOnly).toMatch(/^Measured, but can only warn: [^;]*watch delivery[^;]*$/);
   });
 
   it('share one CPU for the cost of a write, if the sides are started here and the machine can pin', () => {

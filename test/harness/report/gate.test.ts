@@ -42,9 +42,7 @@ describe('the result of a gate', () => {
   it('has the verdict first, then one row for each metric with what to do', async () => {
     const markdown = await markdownOf(documentOf(pairsOf(40, 1.2)));
     expect(markdown).toMatch(/^## ✗ Fail: CPU time per write regressed by 20%\.\n/);
-    expect(markdown).toMatch(
-      /\| ✗ CPU time per write \|.*\+20%[^]*--bisect \(for cpuMsPerWrite\)[^]*metric: cpuMsPerWrite, upTo/,
-    );
+    expect(markdown).toMatch(/\| ✗ CPU time per write \|.*\+20%[^]*--bisect[^]*metric: cpuMsPerWrite, upTo/);
     expect(markdown).toMatch(/\| ✓ WAL fsyncs per write \| 0% \|.*\| 1 \| 1 \| \+2% \|/);
     expect(markdown).toMatch(/\| ! Write latency p99 \|/);
   });
