@@ -88,7 +88,6 @@ export function simulatedRun({
     wallStartMs: Date.parse(startedAt),
     elapsedMs: durationS * 1_000,
     stopReason: undefined,
-    ceilingPerS: undefined,
   });
   return runResult({ schemaVersion, kind, id, startedAt, command, environment, ...parts, ...(disk && { disk }) });
 }

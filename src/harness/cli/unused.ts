@@ -19,13 +19,14 @@ const OF_ALL: readonly Rule[] = [
   { with: '--json', unused: ['--details', '--format'] },
   { without: ['--kubernetes'], unused: ['--image'] },
   { without: ['--hosts'], unused: ['--executable'] },
+  { without: ['--etcd', '--baseline'], unused: ['--releases'] },
 ];
 
 const RULES: Readonly<Record<string, readonly Rule[]>> = {
   assess: [{ with: '--endpoints', without: ['path'], unused: ['--probe-duration', '--endurance'] }],
   probe: [
     { with: '--record-facts', allBut: ['path'] },
-    { with: '--from-fio', unused: ['--recipe', '--seed'] },
+    { with: '--from-fio', unused: ['--recipe', '--seed', '--metrics-listen'] },
   ],
   'fleet probe': [
     { without: ['--kubernetes'], unused: ['--node-selector', '--distribution'] },

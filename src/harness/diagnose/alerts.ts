@@ -1,4 +1,4 @@
-/** Alerts and a dashboard for Prometheus and Grafana, with the limits that the diagnosis uses. */
+/** Alerts for Prometheus, with the limits that the diagnosis uses. */
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../cluster/metrics/names.ts';
 import { DEFAULT_THRESHOLDS, ETCD_MIXIN, type Limit, type Thresholds } from '../judge/thresholds.ts';
 import type { Alert } from '../results/documents.ts';
@@ -237,50 +237,4 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       source: limits.pendingEvents.source,
     },
   ];
-}
-
-const PANEL = { width: 12, height: 8 };
-
-/** A dashboard for Grafana with one panel for each figure, and its limits as lines. */
-export function dashboard(all: readonly Alert[]): object {
-  const titles = [...new Set(all.map(({ title }) => title))];
-  const datasource = { type: 'prometheus', uid: '${datasource}' };
-  const panels = titles.map((title, i) => {
-    const same = all.filter((alert) => alert.title === title);
-    const { value, unit, text, comparison } = same[0]!;
-    const isBelow = comparison !== '>';
-    const steps = same
-      .sort((a, b) => a.limit - b.limit)
-      .map(({ limit, severity }) => ({
-        value: limit,
-        color: isBelow ? 'green' : severity === 'critical' ? 'red' : 'orange',
-      }));
-    return {
-      id: i + 1,
-      type: 'timeseries',
-      title,
-      description: text.replaceAll(/\{\{.*?\}\}/g, '…'),
-      datasource,
-      gridPos: { x: (i % 2) * PANEL.width, y: Math.floor(i / 2) * PANEL.height, w: PANEL.width, h: PANEL.height },
-      targets: [{ refId: 'A', expr: value, legendFormat: '{{instance}} {{To}}', datasource }],
-      fieldConfig: {
-        defaults: {
-          unit,
-          min: 0,
-          custom: { thresholdsStyle: { mode: 'line' } },
-          thresholds: { mode: 'absolute', steps: [{ value: null, color: isBelow ? 'red' : 'green' }, ...steps] },
-        },
-        overrides: [],
-      },
-    };
-  });
-  return {
-    uid: 'etcdmark',
-    title: 'etcd',
-    schemaVersion: 39,
-    refresh: '1m',
-    time: { from: 'now-3h', to: 'now' },
-    templating: { list: [{ name: 'datasource', type: 'datasource', query: 'prometheus', label: 'Data source' }] },
-    panels,
-  };
 }

@@ -3,10 +3,9 @@
  * cannot see, such as a neighbour at night or the end of burst credits.
  */
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import type { Disk } from '../../common/base/disk.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
+import { serveMetrics, type MetricsServer } from '../host/metrics-server.ts';
 import { stallLimitMs } from '../judge/index.ts';
 import { lightSyncs } from '../probe/index.ts';
 
@@ -28,24 +27,16 @@ const BOUNDS_S = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i);
 export async function watchDisk({ path, port, disk, signal, onListening }: WatchOptions): Promise<void> {
   const histogram = fsyncHistogram();
   const syncs = lightSyncs({ path, disk, ratePerS: RATE_PER_S }, (syncsMs) => syncsMs.forEach(histogram.add));
-  let server: Server | undefined;
+  let server: MetricsServer | undefined;
   const stopped = signal.aborted ? undefined : once(signal, 'abort');
   try {
-    server = createServer((request, response) => {
-      const isMetrics = request.method === 'GET' && request.url === '/metrics';
-      response.writeHead(isMetrics ? 200 : 404, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' });
-      response.end(isMetrics ? histogram.text() : 'The metrics are at /metrics\n');
-    });
-    server.maxConnections = 50;
-    server.listen(port);
-    await once(server, 'listening').catch((error: unknown) => {
+    server = await serveMetrics({ port }, histogram.text).catch((error: unknown) => {
       throw new OperationError(`cannot listen on port ${port}: ${errorMessage(error)}`);
     });
-    onListening((server.address() as AddressInfo).port);
+    onListening(server.port);
     await Promise.race([stopped, syncs.ended]);
   } finally {
     server?.close();
-    server?.closeAllConnections();
     await syncs.stop();
   }
 }

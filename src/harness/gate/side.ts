@@ -17,11 +17,6 @@ const ENDPOINTS = /^(https?:\/\/)?[^/\s]+:\d+\/?(,|$)/;
 
 const VARIABLE = /^([A-Z_][A-Z0-9_]*)=(.*)$/;
 
-/** The version of a side that names a released etcd, such as 3.6.16, instead of a binary. */
-export function versionOf(side: TargetSpec): string | undefined {
-  return side.kind === 'etcd' ? /^v?(\d+\.\d+\.\d+)$/.exec(side.binary)?.[1] : undefined;
-}
-
 /** `flag` is for errors, and `env` has the ETCDCTL_* variables for endpoints. */
 export function parseSide(text: string, flag: string, env: Variables): TargetSpec {
   const [what, ...words] = wordsOf(text.trim());

@@ -9,9 +9,9 @@ import { countersBetween, diskCounters, hostTree, otherWriters, processWrites, s
 import { attempt, type Tree } from '../host/tree.ts';
 import type { MeasuredProbe } from '../judge/index.ts';
 import { shareOfTime, sum } from '../results/stats/index.ts';
-import type { Probe } from '../results/run/index.ts';
+import type { Latency, Probe } from '../results/run/index.ts';
 import { explainFailure } from './failure.ts';
-import { measure, type Second, type Measurement } from './load/measurement.ts';
+import { measure, type Measurement } from './load/measurement.ts';
 import { workerRunner, type WorkerRunner } from './load/worker-runner.ts';
 import { probeDocument, type Outcome } from './probe-document.ts';
 import { measureOptions, type RecipeContext } from './recipes/recipe.ts';
@@ -96,7 +96,7 @@ async function runRecipe(
   { path, recipe, options, mayGoOn, budget, limits, notices }: ProbeSetup,
   scratch: Scratch,
   runner: WorkerRunner,
-  { clock, random, signal, onProgress, tree = hostTree() }: ProbeEnvironment,
+  { clock, random, signal, onProgress, onSync, tree = hostTree() }: ProbeEnvironment,
   onOutcome: ((soFar: Outcome) => void) | undefined,
 ): Promise<Outcome> {
   const report = (progress: Omit<ProbeProgress, 'path'>): void => onProgress?.({ path: options.path, ...progress });
@@ -108,8 +108,14 @@ async function runRecipe(
   const measureStep: RecipeContext['measure'] = async (name, spec, { step, ...own } = {}) => {
     const measuring = measureOptions(context, spec, own);
     const phase = step === undefined ? name : `step ${step.number} of ${step.count}, ${name}`;
-    const onSecond = ({ t, p99 }: Second): void => {
-      report({ phase, elapsedS: t + 1, leftS: Math.max(0, leftS - t - 1), p99Ms: p99 });
+    const onSecond = (elapsedS: number, { p99, max }: Latency): void => {
+      report({
+        phase,
+        elapsedS,
+        leftS: Math.max(0, leftS - elapsedS),
+        p99Ms: p99 ?? undefined,
+        maxMs: max ?? undefined,
+      });
     };
     report({ phase, elapsedS: 0, leftS, p99Ms: undefined });
     const waitedBeforeMs = runner.cpuWaitMs() ?? 0;
@@ -124,7 +130,12 @@ async function runRecipe(
       return (isProlonged = true);
     };
     const prolonged = { ...measuring, goesOn: measuring.goesOn && goesOn };
-    const measurement = await measure(prolonged, { ...measureContext, onSecond, onPartial });
+    const measurement = await measure(prolonged, {
+      ...measureContext,
+      onSecond,
+      onPartial,
+      onSync: onSync && ((syncMs) => onSync(options.path, syncMs)),
+    });
     measured.cpuWaitMs += (runner.cpuWaitMs() ?? 0) - waitedBeforeMs;
     measured.stolenMs += (stolenSeconds(tree) - stolenBeforeS) * 1000;
     measured.durationS += measurement.durationS;

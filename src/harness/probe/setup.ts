@@ -53,7 +53,9 @@ export interface ProbeProgress {
   readonly elapsedS: number;
   /** About how long this probe still takes. */
   readonly leftS: number;
+  /** The p99 and the longest sync of this step so far. */
   readonly p99Ms: number | undefined;
+  readonly maxMs?: number | undefined;
   /** A message to show once. */
   readonly notice?: string;
 }
@@ -62,6 +64,7 @@ export interface ProbeEnvironment {
   readonly clock: Clock;
   readonly random: Random;
   readonly onProgress?: (progress: ProbeProgress) => void;
+  readonly onSync?: ((path: string, syncMs: number) => void) | undefined;
   /** Gets the Probe so far, after every minute of a step. */
   readonly onPartial?: ((soFar: MeasuredProbe) => void) | undefined;
   readonly signal?: AbortSignal;

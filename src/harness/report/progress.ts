@@ -1,9 +1,9 @@
-/** Shows the progress of a command: one bar on a terminal, and few plain lines in a log. */
+/** Shows the progress of a command: a bar with live figures on a terminal, and plain lines in a log. */
 import stringWidth from 'string-width';
 import type { Clock, Timer } from '../../common/base/clock.ts';
 import type { Logger } from '../../common/platform/log.ts';
-import { trackSteps, type Position, type ProgressReporter } from '../results/progress.ts';
-import { countOf, formatMs, formatRate, formatSeconds } from '../results/run/index.ts';
+import { trackSteps, type LiveFigures, type Position, type ProgressReporter } from '../results/progress.ts';
+import { countOf, formatCount, formatMs, formatSeconds } from '../results/run/index.ts';
 import { printable } from './formats/characters.ts';
 
 interface ProgressOptions {
@@ -25,53 +25,66 @@ export interface Progress extends ProgressReporter {
 
 /** The process that draws also samples the members, so it draws no more often than a second changes. */
 const REDRAW_MS = 1_000;
-const VERBOSE_MS = 10_000;
+/** Between log lines that have live figures, and with --verbose. */
+const LIVE_LINE_MS = 10_000;
 /** The lines of a long step become rarer, but CI systems end a job that is silent for ten minutes. */
 const LINE_MS = { least: 30_000, most: 300_000 };
 const CLEAR_LINE = '\r\u001b[2K';
+const CLEAR_LINE_ABOVE = '\u001b[1A\u001b[2K';
 const DEFAULT_COLUMNS = 80;
 
 export function showProgress({ stream, isTerminal, clock, color, quiet = false, log }: ProgressOptions): Progress {
   const hasBar = isTerminal && log === undefined;
-  let shown: { readonly part: Position['part']; readonly phase: string; readonly dueMs: number } | undefined;
+  let shown: (Pick<Position, 'part' | 'partElapsedS'> & { readonly phase: string; readonly atMs: number }) | undefined;
   let timer: Timer | undefined;
-  let isDrawn = false;
+  let drawnLines = 0;
 
+  const erased = (): string => (drawnLines === 0 ? '' : CLEAR_LINE + CLEAR_LINE_ABOVE.repeat(drawnLines - 1));
   const write = (position: Position): void => {
     const { phase, ...figures } = position.progress;
     if (log !== undefined) return log.info(phase, figures);
-    if (!hasBar) return void stream.write(`${textOf(position, Infinity)}\n`);
+    const live = liveTexts(figures);
+    if (!hasBar) return void stream.write(`${[textOf(position, Infinity), ...live].join(' · ')}\n`);
     // A line that fills the last column would wrap, and then it could not be drawn again. A new pseudo-terminal has 0 columns.
-    const line = barLine(position, (stream.columns || DEFAULT_COLUMNS) - 1);
-    stream.write(CLEAR_LINE + (color ? `\u001b[36m${line}\u001b[39m` : line));
-    isDrawn = true;
+    const columns = (stream.columns || DEFAULT_COLUMNS) - 1;
+    const bar = barLine(position, columns);
+    const lines = [color ? `\u001b[36m${bar}\u001b[39m` : bar, ...(live.length > 0 ? [liveLine(live, columns)] : [])];
+    stream.write((erased() || CLEAR_LINE) + lines.join('\n'));
+    drawnLines = lines.length;
+  };
+  const pauseMs = ({ progress }: Position): number => {
+    if (hasBar) return REDRAW_MS;
+    if (log !== undefined || liveTexts(progress).length > 0) return LIVE_LINE_MS;
+    return Math.min(LINE_MS.most, Math.max(LINE_MS.least, (1_000 * shown!.partElapsedS) / 2));
   };
   const show = (): void => {
     const position = tracker.position();
+    const { part, partElapsedS, progress } = position;
     write(position);
-    const lineMs = Math.min(LINE_MS.most, Math.max(LINE_MS.least, (1_000 * position.partElapsedS) / 2));
-    const pauseMs = hasBar ? REDRAW_MS : log === undefined ? lineMs : VERBOSE_MS;
-    shown = { part: position.part, phase: position.progress.phase, dueMs: clock.nowMs() + pauseMs };
+    shown = { part, partElapsedS, phase: progress.phase, atMs: clock.nowMs() };
     timer?.cancel();
-    timer = clock.after(pauseMs, show);
+    timer = clock.after(pauseMs(position), show);
   };
   const tracker = trackSteps(clock, () => {
     if (quiet) return;
-    const { part, progress } = tracker.position();
-    const isNewPhase = progress.phase !== shown?.phase && (hasBar || log !== undefined);
+    const position = tracker.position();
+    const isNewPhase = position.progress.phase !== shown?.phase && (hasBar || log !== undefined);
+    if (position.part !== shown?.part || isNewPhase || (hasBar && drawnLines === 0)) return show();
     // No timer fires during work that keeps the thread busy.
-    if (part !== shown?.part || isNewPhase || clock.nowMs() >= shown.dueMs || (hasBar && !isDrawn)) show();
+    if (clock.nowMs() >= shown.atMs + pauseMs(position)) show();
   });
   const hide = (): void => {
     timer?.cancel();
-    if (isDrawn) stream.write(CLEAR_LINE);
-    isDrawn = false;
+    if (drawnLines > 0) stream.write(erased());
+    drawnLines = 0;
   };
   const note = (text: string): void => {
     if (quiet) return;
     if (log !== undefined) return log.info(text);
-    stream.write(`${isDrawn ? CLEAR_LINE : ''}${printable(text)}\n`);
-    if (isDrawn) show();
+    const wasDrawn = drawnLines > 0;
+    stream.write(`${erased()}${printable(text)}\n`);
+    drawnLines = 0;
+    if (wasDrawn) show();
   };
   return { plan: tracker.plan, begin: tracker.begin, update: tracker.update, note, hide };
 }
@@ -83,15 +96,29 @@ function barLine(position: Position, columns: number): string {
   return `${'█'.repeat(full)}${'░'.repeat(cells - full)} ${textOf(position, columns - cells - 1)}`;
 }
 
-/** `step 4 of 8 · event-flood: rise · about 45 s left · 12 s so far · 500/s`. The figures give way first, then the phase. */
+function liveTexts({ ratePerS, p50Ms, p99Ms, maxMs, walFsyncP99Ms, errors }: LiveFigures): string[] {
+  return [
+    ratePerS !== undefined && `${formatCount(Math.round(ratePerS))} req/s`,
+    p50Ms !== undefined && `p50 ${formatMs(p50Ms)}`,
+    p99Ms !== undefined && `p99 ${formatMs(p99Ms)}`,
+    maxMs !== undefined && `longest sync ${formatMs(maxMs)}`,
+    errors !== undefined && countOf(errors, 'error'),
+    walFsyncP99Ms !== undefined && `WAL fsync p99 ${formatMs(walFsyncP99Ms)}`,
+  ].filter((text) => text !== false);
+}
+
+/** The figures have a line of their own, because they and the bar do not fit into 80 columns. */
+function liveLine(texts: readonly string[], columns: number): string {
+  const wide = texts.join('   ');
+  return cut(stringWidth(wide) <= columns ? wide : texts.join('  '), columns);
+}
+
+/** `step 4 of 8 · event-flood: rise · about 45 s left · 12 s so far`. The elapsed time gives way first, then the phase. */
 function textOf({ progress, partElapsedS, mayEndEarly }: Position, columns: number): string {
-  const { phase, step, stepCount = 1, jobLeftS, ratePerS, p99Ms, errors = 0 } = progress;
+  const { phase, step, stepCount = 1, jobLeftS } = progress;
   const [time, ...figures] = [
     jobLeftS !== undefined && `${mayEndEarly ? 'up to' : 'about'} ${formatSeconds(Math.ceil(jobLeftS))} left`,
-    errors > 0 && countOf(errors, 'error'),
     partElapsedS >= 1 && `${elapsedText(Math.floor(partElapsedS))} so far`,
-    ratePerS !== undefined && formatRate(ratePerS),
-    p99Ms !== undefined && `p99 ${formatMs(p99Ms)}`,
   ].filter((text) => text !== false);
   const number = stepCount > 1 ? `step ${step} of ${stepCount}` : undefined;
   const lineOf = (name: string, more: readonly string[] = []): string =>

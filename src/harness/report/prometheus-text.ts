@@ -1,5 +1,5 @@
 import { isMeasured, type Latency, type Run } from '../results/run/index.ts';
-import { printable } from './formats/characters.ts';
+import { family, seconds, type Labels, type Sample } from './formats/exposition.ts';
 
 const QUANTILES = [
   ['0.5', 'p50'],
@@ -7,13 +7,6 @@ const QUANTILES = [
   ['0.99', 'p99'],
   ['0.999', 'p999'],
 ] as const;
-
-type Labels = Readonly<Record<string, string>>;
-interface Sample {
-  readonly suffix?: string;
-  readonly labels?: Labels;
-  readonly value: number;
-}
 
 /**
  * The Run in Prometheus' text format, for the textfile collector of node_exporter or the Pushgateway. Both refuse the types that
@@ -85,13 +78,6 @@ function gauge(name: string, help: string, value: number | null): string {
   return family(name, 'gauge', help, value === null ? [] : [{ value }]);
 }
 
-function family(name: string, type: string, help: string, samples: readonly Sample[]): string {
-  if (samples.length === 0) return '';
-  const head = [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`];
-  const lines = samples.map(({ suffix = '', labels, value }) => `${name}${suffix}${labelText(labels)} ${value}`);
-  return [...head, ...lines, ''].join('\n');
-}
-
 function summary(latency: Latency | undefined, labels: Labels): Sample[] {
   if (!isMeasured(latency)) return [];
   return [
@@ -99,18 +85,4 @@ function summary(latency: Latency | undefined, labels: Labels): Sample[] {
     { suffix: '_count', labels, value: latency.count },
     { suffix: '_sum', labels, value: seconds(latency.mean * latency.count) },
   ];
-}
-
-/** Rounded to nanoseconds, so that 0.1 ms is not written as 0.00009999999999999999. */
-function seconds(ms: number): number {
-  return Number((ms / 1000).toFixed(9));
-}
-
-function labelText(labels: Labels = {}): string {
-  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escapeLabel(value)}"`);
-  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`;
-}
-
-function escapeLabel(value: string): string {
-  return printable(value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n'));
 }

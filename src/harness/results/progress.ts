@@ -12,17 +12,36 @@ export interface Step {
   readonly mayEndEarly?: boolean;
 }
 
+/** For a workload, the figures of its last few seconds. For a probe, those of its syncs so far. Unknown figures are left out. */
+export interface LiveFigures {
+  readonly ratePerS?: number;
+  readonly p50Ms?: number;
+  readonly p99Ms?: number;
+  readonly errors?: number;
+  /** The WAL fsync p99 of the slowest member. */
+  readonly walFsyncP99Ms?: number;
+  /** The longest sync of a probe. */
+  readonly maxMs?: number;
+}
+
+/** The requests of a workload in some interval. */
+export interface RequestCounts {
+  /** Undefined if some clients send as fast as they are answered. */
+  readonly planned: number | undefined;
+  readonly completed: number;
+  readonly errors: number;
+  /** Pairs of a latency in microseconds and its count. They exclude the warm-up, as reports do. */
+  readonly latencies: readonly Uint32Array[];
+}
+
 /** What the work tells about itself. Unknown figures are left out. */
-export interface ProgressState {
+export interface ProgressState extends LiveFigures {
   /** Such as `filling the database` or `event-flood: rise`. */
   readonly phase: string;
   readonly elapsedS: number;
   readonly totalS?: number;
   /** About how long the present step still takes. */
   readonly leftS?: number;
-  readonly ratePerS?: number;
-  readonly p99Ms?: number;
-  readonly errors?: number;
 }
 
 export interface JobProgress extends ProgressState {

@@ -1,8 +1,8 @@
-/** Combines what the generator processes counted: by class, phase and second, and as live progress. */
+/** Combines what the generator processes counted: by class and by phase. */
 import { type Histogram, latencyFrom, newHistogram } from '../results/histogram.ts';
 import type { Latency, OperationStats, Operations, Phase } from '../results/run/index.ts';
-import { measuredMs, type Profile, timedPhases } from '../workload/index.ts';
-import type { ClassRecord, SecondRecord, SparseCounts } from './worker/recorder.ts';
+import { type Profile, timedPhases } from '../workload/index.ts';
+import type { ClassRecord, SparseCounts } from './worker/recorder.ts';
 import { sum } from '../results/stats/index.ts';
 
 export interface Collected {
@@ -76,41 +76,6 @@ function statsOf(records: readonly ClassRecord[], durationS: number): OperationS
     errorsByCode: sumByName(records.map((record) => record.errorsByCode)),
     conflicts: total('conflicts'),
   };
-}
-
-export interface Progress {
-  readonly elapsedS: number;
-  readonly totalS: number;
-  readonly phase: string;
-  /** Requests in the last second: answered, failed, and due but not sent. */
-  readonly completed: number;
-  readonly errors: number;
-  readonly skipped: number;
-}
-
-/** The progress in one second of the run; undefined until every generator has reported that second. */
-export function progressAt(
-  second: number,
-  records: readonly SecondRecord[],
-  generators: number,
-  profile: Profile,
-): Progress | undefined {
-  const parts = records.filter((record) => record.second === second);
-  if (parts.length < generators) return undefined;
-  return {
-    elapsedS: second + 1,
-    // Operations in flight at the end can take longer than the profile.
-    totalS: Math.max(second + 1, (profile.warmup + measuredMs(profile)) / 1_000),
-    phase: phaseAt(profile, second * 1_000),
-    completed: sum(parts.flatMap((each) => Object.values(each.completed))),
-    errors: sum(parts, (each) => each.errors),
-    skipped: sum(parts, (each) => each.skipped),
-  };
-}
-
-function phaseAt(profile: Profile, atMs: number): string {
-  if (atMs < profile.warmup) return 'warm-up';
-  return timedPhases(profile).find(({ endMs }) => endMs > atMs)?.name ?? 'tail';
 }
 
 export function addCounts(histogram: Histogram, counts: SparseCounts): Histogram {

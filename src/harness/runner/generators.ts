@@ -1,4 +1,4 @@
-/** The processes that send a load and hold its watches: of a run, of the slices of a gate, or of the calibration. */
+/** The processes that send a load and hold its watches: of a run, or of the slices of a gate. */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
@@ -9,8 +9,6 @@ import { caughtUpWatches, planWatches, reportOfWatches } from './watches.ts';
 import { Generator } from './worker/generator.ts';
 import type { LoadReport, LoadTaskConfig, RemoteGenerators, WatchReport } from './worker/generator.ts';
 import type { SecondRecord } from './worker/recorder.ts';
-
-// The calibration and every run share these defaults, because a ceiling is comparable only to load that is sent alike.
 
 /** Time from the start command to the start of the profile, so that every generator has received the command by then. */
 export const START_AFTER_MS = 200;

@@ -10,7 +10,6 @@
  * acknowledged writes are audited and the keys are deleted. If the load generator was the bottleneck, the run is marked.
  */
 export { assertActionsAllowed } from './actions.ts';
-export { calibrate } from './calibrate.ts';
 export { objectiveOf, parseSlo, withObjective } from './objective.ts';
 export { gateProfileNames, loadProfile, loadWhenSet, mistakesIn, profileNames, profileText } from '../profiles/load.ts';
 export { fillDatabase, withCompaction, withRoomFor } from './fill.ts';
@@ -40,7 +39,7 @@ export {
   type ToWorker,
 } from './worker/generator.ts';
 export { warmUp } from './warm-up.ts';
-export type { Progress } from './collect.ts';
+export type { Progress } from './live.ts';
 export type { RunProfileOptions } from './run-profile.ts';
 export type { RunParts } from './summarize.ts';
 export { assertWatchesFit, hasLaggingWatches } from './watches.ts';

@@ -12,10 +12,11 @@ import type { Audit, Warning } from '../results/run/index.ts';
 import { type Profile, fitProfile, measuredMs } from '../workload/index.ts';
 import { assertActionsAllowed, runActions } from './actions.ts';
 import type { ClientKind } from './client/index.ts';
-import { type Progress, progressAt } from './collect.ts';
+import { everySecond } from './every-second.ts';
 import { finalAudit } from './final-audit.ts';
 import { generatorsFor } from './generator-count.ts';
 import { connectOptionsOf, Generators, type Placement, type Reports, START_AFTER_MS } from './generators.ts';
+import { LiveWindow, type Progress, recentWalFsync } from './live.ts';
 import { type Sampler, startSampler } from './metrics/sampler.ts';
 import { keysOfOtherRuns } from './other-runs.ts';
 import { RunSeries } from './run-series.ts';
@@ -31,6 +32,9 @@ const MOST_IN_FLIGHT = 40_000;
 
 /** Time from the start command to the start of the profile, if the command goes to other machines. Source: assumed. */
 const REMOTE_START_AFTER_MS = 1_000;
+
+/** Assumed: the generators have reported a second this long after its end. */
+const REPORT_DELAY_MS = 150;
 
 export interface RunProfileOptions extends Placement {
   /** With its includes resolved, as `loadProfile` returns it. */
@@ -49,11 +53,10 @@ export interface RunProfileOptions extends Placement {
   readonly allowKubernetes?: boolean | undefined;
   /** Compaction affects the whole cluster. The default allows it only for members that were started here. */
   readonly allowCompaction?: boolean | undefined;
-  /** The generator's highest rate, from `calibrate`. */
-  readonly ceilingPerS?: number | undefined;
   /** Skips the cleanup, for a target that is stopped right after the run. */
   readonly leaveKeys?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** Called at the start of the load, every second, and at its end. */
   readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
 
@@ -82,6 +85,7 @@ class ProfileRun {
   private readonly control: ControlClient;
   private readonly prefix: ByteString;
   private readonly seconds: RunSeries;
+  private readonly live: LiveWindow;
   private onPartial: OnPartial | undefined;
   private partials = 0;
   private handingOver: Promise<void> | undefined;
@@ -94,6 +98,7 @@ class ProfileRun {
   constructor(options: RunProfileOptions, profile: Profile, control: ControlClient, onPartial: OnPartial | undefined) {
     this.onPartial = onPartial;
     this.seconds = new RunSeries(profile.warmup);
+    this.live = new LiveWindow(profile);
     this.options = options;
     this.profile = profile;
     this.control = control;
@@ -221,14 +226,18 @@ class ProfileRun {
     });
     this.stopActions = () => actions.stop();
     const tail = clock.after(lastMs - clock.nowMs(), () => generators.stop());
+    const ticks = everySecond(clock, startMs + REPORT_DELAY_MS, (elapsedS) => this.reportProgress(elapsedS));
     try {
+      this.reportProgress(0);
       const running = generators.run(startMs);
       if (signal?.aborted === true) onAbort();
       await Promise.all([running, actions.done]);
+      this.reportProgress(Math.max(0, Math.round((clock.nowMs() - startMs) / 1_000)));
     } catch (error) {
       throw error instanceof OperationError ? error : new OperationError(errorMessage(error));
     } finally {
       tail.cancel();
+      ticks.cancel();
       actions.stop();
       signal?.removeEventListener('abort', onAbort);
     }
@@ -254,7 +263,12 @@ class ProfileRun {
 
   private onSecond(record: SecondRecord): void {
     this.seconds.add(record);
-    const progress = progressAt(record.second, this.seconds.recent, this.generators!.senders.length, this.profile);
-    if (progress !== undefined) this.options.onProgress?.(progress);
+    this.live.add(record);
+  }
+
+  private reportProgress(elapsedS: number): void {
+    const { clock, onProgress } = this.options;
+    const progress = this.live.report(elapsedS);
+    onProgress?.({ ...progress, ...recentWalFsync(this.sampler!.log, clock.nowMs()) });
   }
 }

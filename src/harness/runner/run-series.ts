@@ -13,7 +13,7 @@ const LATE_S = 3;
 
 export class RunSeries {
   /** The latest seconds, which are in no point yet. */
-  recent: SecondRecord[] = [];
+  private recent: SecondRecord[] = [];
   /** The end of the last second with requests. */
   endS = 0;
   private readonly warmupS: number;

@@ -55,7 +55,6 @@ export interface Measured {
   readonly elapsedMs: number;
   /** Why the run was stopped early; undefined if it was not. */
   readonly stopReason: string | undefined;
-  readonly ceilingPerS?: number | undefined;
   readonly remote?: RemoteGenerators | undefined;
 }
 
@@ -156,7 +155,7 @@ function generatorStats(measured: Measured, elapsedS: number, total: Run['total'
   const requests = sum(loads, (load) => load.requests);
   const cpuUs = sum(loads, (load) => load.cpuUs);
   return {
-    ceilingPerS: measured.ceilingPerS ?? null,
+    ceilingPerS: cpuUs === 0 ? null : (loads.length * requests) / (cpuUs / 1e6),
     cpuUsPerOp: requests === 0 ? null : cpuUs / requests,
     eventLoopDelayP99Ms: loopDelay.p99,
     saturated: because.length > 0,

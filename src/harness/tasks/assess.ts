@@ -17,8 +17,8 @@ import { fitProfile, type Profile } from '../workload/index.ts';
 import { type TaskContext, unlessInterrupted } from './context.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
-import { forTarget, LOAD_OPTIONS, measureCeiling, measureLoad, type LoadArguments } from './load-options.ts';
-import { CALIBRATION, inOrder, loadSteps } from './load-steps.ts';
+import { forTarget, LOAD_OPTIONS, measureLoad, withLoadSetup, type LoadArguments } from './load-options.ts';
+import { inOrder, loadSteps } from './load-steps.ts';
 import { existingDirectory, option, measuredSeconds } from './options.ts';
 import { ACCEPTANCE_OPTIONS, profileOfPlan, readPlan } from './plan-file.ts';
 import { ENDURANCE_OPTION, tellProbe } from './probe.ts';
@@ -73,10 +73,18 @@ interface Listeners {
 }
 
 /** Ends early if a volume runs full. */
-export async function assessTask(
-  given: LoadArguments<typeof ASSESS_OPTIONS>,
+export function assessTask(
+  args: LoadArguments<typeof ASSESS_OPTIONS>,
   context: TaskContext,
   listeners: Listeners = {},
+): Promise<ResultOf<'assessment'>> {
+  return withLoadSetup(args, context, (ready, live) => assessTarget(ready, live, listeners));
+}
+
+async function assessTarget(
+  given: LoadArguments<typeof ASSESS_OPTIONS>,
+  context: TaskContext,
+  listeners: Listeners,
 ): Promise<ResultOf<'assessment'>> {
   if (given.endpoints !== undefined && given.path === undefined && (given.plan !== undefined || given.requireMount)) {
     throw new UsageError('--plan and --require-mount are about a disk: name its directory after assess');
@@ -152,11 +160,7 @@ async function assess(
   };
   const probing = { phase: 'probing the disk', aboutS: usualProbeS(options) };
   const loads = profiles.map((profile) => ({ profile, steps: loadSteps(profile.name, profile, spec, args) }));
-  progress.plan([
-    ...(path === undefined ? [] : [probing]),
-    CALIBRATION,
-    ...loads.flatMap(({ steps }) => inOrder(steps)),
-  ]);
+  progress.plan([...(path === undefined ? [] : [probing]), ...loads.flatMap(({ steps }) => inOrder(steps))]);
   const disk =
     path === undefined ? undefined : await probe({ path, ...options }, args.seed, probing, context, onPartial);
   if (disk !== undefined) {
@@ -164,7 +168,6 @@ async function assess(
     onProbe?.(disk);
   }
   signal.throwIfAborted();
-  const ceilingPerS = await measureCeiling(profiles, args, context);
   const runs: Run[] = [];
   for (const { profile, steps } of loads) {
     if (signal.aborted) break;
@@ -175,7 +178,6 @@ async function assess(
         profile,
         spec: specOnDisk,
         steps,
-        ceilingPerS,
         ...sizes,
         facts: { ...peers, ...(disk && { earlierCommitsMs }) },
         disk,
@@ -254,6 +256,7 @@ function probe(
     random: seededRandom(seed),
     signal,
     onPartial,
+    onSync: context.liveMetrics?.addSync,
     onProgress: (state) => tellProbe(progress, step, 'disk', state),
   });
 }

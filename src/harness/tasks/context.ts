@@ -5,6 +5,7 @@ import { shellWord } from '../../common/base/shell.ts';
 import type { Logger } from '../../common/platform/log.ts';
 import type { CliContext } from '../../common/platform/process.ts';
 import type { Result } from '../report/index.ts';
+import type { LiveMetrics } from '../report/live-metrics.ts';
 import type { ProgressReporter } from '../results/progress.ts';
 import type { SuiteTimes } from '../results/run/index.ts';
 
@@ -20,6 +21,8 @@ export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version'
   readonly warmUpS?: number;
   readonly log: Logger;
   readonly progress: ProgressReporter;
+  /** Set while `--metrics-listen` serves them. */
+  readonly liveMetrics?: LiveMetrics;
 }
 
 /** Undefined if the signal ends a step before it has measured anything. What earlier steps have measured must not be lost then. */

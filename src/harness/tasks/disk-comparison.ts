@@ -8,8 +8,8 @@ import { type Run, worstVerdict } from '../results/run/index.ts';
 import { type TaskContext, unlessInterrupted } from './context.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
-import { forTarget, measureCeiling, measureLoad } from './load-options.ts';
-import { CALIBRATION, inOrder, loadSteps } from './load-steps.ts';
+import { forTarget, measureLoad, withLoadSetup } from './load-options.ts';
+import { inOrder, loadSteps } from './load-steps.ts';
 import { makePlan } from './make-plan.ts';
 import { describedRun } from './plan-cluster.ts';
 import { candidateOf } from './plan.ts';
@@ -25,7 +25,9 @@ export async function compareDisks(
   context: TaskContext,
 ): Promise<ResultOf<'disk-comparison'>> {
   protectLiveEtcd([targetSpec(args, context)], args);
-  return withSnapshot(forTarget(args, context), args.dataRoot, context, (checked) => compare(models, checked, context));
+  return withLoadSetup(forTarget(args, context), context, (ready, live) =>
+    withSnapshot(ready, args.dataRoot, live, (checked) => compare(models, checked, live)),
+  );
 }
 
 async function compare(
@@ -40,12 +42,11 @@ async function compare(
   const specs = models.map((diskModel) => ({ ...spec, diskModel }));
   for (const each of specs) await checkLoad([profile], each, args);
   const steps = models.map((model) => loadSteps(model, profile, spec, args));
-  progress.plan([CALIBRATION, ...steps.flatMap((own) => inOrder(own))]);
-  const ceilingPerS = await measureCeiling([profile], args, context);
+  progress.plan(steps.flatMap((own) => inOrder(own)));
   const disks: DiskResult[] = [];
   for (const [i, each] of specs.entries()) {
     if (signal.aborted) break;
-    const load = { profile, spec: each, steps: steps[i]!, ceilingPerS, facts, prefix: args.prefix };
+    const load = { profile, spec: each, steps: steps[i]!, facts, prefix: args.prefix };
     const run = await unlessInterrupted(measureLoad(load, args, context), signal);
     if (run !== undefined) disks.push(diskResult(each.diskModel, run));
   }

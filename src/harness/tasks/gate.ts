@@ -1,6 +1,6 @@
 /** Decides whether a candidate is worse than a baseline, from slices measured alternately on this machine. */
 import { existsSync, statSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
@@ -9,12 +9,12 @@ import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { parseYaml, readUserText } from '../../common/platform/user-file.ts';
 import { withLines } from '../../common/platform/yaml-lines.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
-import { checkTarget, freeBytesOf, releasedEtcd, RELEASES_URL, type TargetSpec } from '../cluster/index.ts';
+import { checkTarget, freeBytesOf, type TargetSpec } from '../cluster/index.ts';
 import { SideFailure } from '../gate/both-sides.ts';
 import { assertMeasurable, measureGate, type GateOptions } from '../gate/measure.ts';
 import { acceptRegressions, assertRulesApply, parseRules, type AcceptedRules } from '../gate/rules.ts';
 import { DEFAULT_DATABASE_BYTES, isOfGate, planGate, STAGE, STAGE_MEMBERS, type GatePlan } from '../gate/scenarios.ts';
-import { changesBetween, parseSide, versionOf } from '../gate/side.ts';
+import { changesBetween, parseSide } from '../gate/side.ts';
 import { environmentOf } from '../host/environment.ts';
 import { pinningLauncher } from '../host/pinning.ts';
 import { selfTestVerdict } from '../judge/gate/decide.ts';
@@ -38,6 +38,7 @@ import { LIVE_ETCD_OPTION, protectLiveEtcd } from './live-etcd.ts';
 import { assertOpenFilesSuffice, memberBytes } from './load-checks.ts';
 import { GENERATORS_OPTION } from './load-options.ts';
 import { option, measuredSeconds, seed, text, toggle, type Option, type Values } from './options.ts';
+import { RELEASES_OPTION, resolveEtcd } from './released-etcd.ts';
 import { assertStartable, forStartedMembers, withSnapshot, type WithBackup } from './started-members.ts';
 import { MEMBER_OPTIONS, memberSpec } from './target-options.ts';
 import { profilesOf, statedCluster, withDefaults, without } from './your-cluster.ts';
@@ -73,12 +74,7 @@ export const GATE_OPTIONS = {
     `YAML file with the metrics, their limits and actions, or '${UPGRADE_PRESET}' to compare releases`,
   ),
   accepted: option('--accepted', text('FILE'), 'YAML file with regressions that are accepted until a day'),
-  releases: option(
-    '--releases',
-    text('URL'),
-    'Where versions of etcd are downloaded from, such as a mirror',
-    RELEASES_URL,
-  ),
+  releases: RELEASES_OPTION,
   explain: EXPLAIN_OPTION,
   output: option('--output', text('DIRECTORY'), 'Directory for the profiles of a failed gate', 'reports/runs'),
   label: LABEL_OPTION,
@@ -251,17 +247,7 @@ function smallerPairs({ backup, databaseBytes }: GatePlan): string {
 
 /** Downloads etcd if the side names a version. */
 async function withBinary(side: TargetSpec, args: GateArgs, context: TaskContext): Promise<TargetSpec> {
-  const version = versionOf(side);
-  if (version === undefined || side.kind !== 'etcd') return side;
-  const { env, signal, progress } = context;
-  const binary = await releasedEtcd(version, {
-    folder: join(env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'etcdmark', 'etcd'),
-    url: args.releases.replace(/\/+$/, ''),
-    needsTools: args.snapshot !== undefined,
-    signal,
-    onDownload: (url) => progress.note(`downloading ${url}`),
-  });
-  return { ...side, binary };
+  return side.kind === 'etcd' ? { ...side, binary: await resolveEtcd(side.binary, args, context) } : side;
 }
 
 export async function selfTest(

@@ -29,9 +29,7 @@ import {
   type Warning,
 } from '../results/run/index.ts';
 import {
-  calibrate,
   fillDatabase,
-  generatorsFor,
   holdsKubernetes,
   profileNames,
   preloadedBytes,
@@ -41,6 +39,7 @@ import {
   warmUp,
   withCompaction,
   withRoomFor,
+  type Progress,
   type RunProfileOptions,
   type Upkeep,
 } from '../runner/index.ts';
@@ -51,8 +50,9 @@ import { commandText, type TaskContext } from './context.ts';
 import { LABEL_OPTION } from './label-option.ts';
 import { STRICT_OPTION } from './limit-option.ts';
 import { LIVE_ETCD_OPTION } from './live-etcd.ts';
-import { CALIBRATION, type LoadSteps } from './load-steps.ts';
+import type { LoadSteps } from './load-steps.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
+import { METRICS_LISTEN_OPTION, withLiveMetrics } from './metrics-listen.ts';
 import { besideNeighbour, NEIGHBOUR_OPTIONS, neighbourFlags } from './neighbour.ts';
 import {
   oneOf,
@@ -66,6 +66,7 @@ import {
   type OptionTable,
   type Values,
 } from './options.ts';
+import { resolveEtcd } from './released-etcd.ts';
 import { forStartedMembers, type WithBackup } from './started-members.ts';
 import { PEER_OPTIONS, TARGET_OPTIONS } from './target-options.ts';
 import { statedCluster, without, type YOUR_CLUSTER } from './your-cluster.ts';
@@ -100,6 +101,7 @@ export const LOAD_OPTIONS = {
   allowCompaction: toggle('--allow-compaction', 'Compact the history of the endpoints, as kube-apiserver does'),
   output: option('--output', text('DIRECTORY'), 'Directory for the stored results', 'reports/runs'),
   label: LABEL_OPTION,
+  metricsListen: METRICS_LISTEN_OPTION,
   strictCommits: STRICT_OPTION,
   ...NEIGHBOUR_OPTIONS,
   liveEtcdAtRisk: LIVE_ETCD_OPTION,
@@ -197,20 +199,29 @@ async function fill(target: Target, sizeBytes: number, { clock, signal, progress
   log.info('filled the database', { sizeBytes, tookS: elapsedS() });
 }
 
-/** Measures how many requests per second the generators of each of these loads can at least send from this machine. Plan CALIBRATION for it. */
-export async function measureCeiling(
-  profiles: readonly Profile[],
-  args: LoadArguments,
-  { clock, progress, log }: TaskContext,
-): Promise<number> {
-  progress.begin(CALIBRATION);
-  const workers = args.generators ?? Math.min(...profiles.map((one) => generatorsFor([fitProfile(one, args)])));
-  const { ceilingPerS, cpuUsPerOp } = await calibrate({ client: args.client, clock, workers });
-  log.info('calibrated the load generator', { ceilingPerS, cpuUsPerOp });
-  return ceilingPerS;
+/** Prepares what every load needs from its options: the metrics endpoint, and the binary of `--etcd VERSION`. */
+export function withLoadSetup<Arguments extends LoadArguments, Outcome>(
+  args: Arguments,
+  context: TaskContext,
+  task: (args: Arguments, context: TaskContext) => Promise<Outcome>,
+): Promise<Outcome> {
+  return withLiveMetrics(args.metricsListen, context, async (live) => {
+    const isStarted = args.etcd !== undefined && (args.endpoints ?? args.diskModel) === undefined;
+    return task(isStarted ? { ...args, etcd: await resolveEtcd(args.etcd, args, context) } : args, live);
+  });
 }
 
-interface Load extends Pick<RunProfileOptions, 'profile' | 'ceilingPerS' | 'prefix' | 'remote'> {
+/** Adds a workload's requests to the live metrics, and returns the rest for the progress line. */
+export function publishRequests(
+  workload: string,
+  { requests, ...state }: Progress,
+  { liveMetrics }: TaskContext,
+): Omit<Progress, 'requests'> {
+  liveMetrics?.addRequests(workload, requests, state);
+  return state;
+}
+
+interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote'> {
   readonly spec: TargetSpec;
   /** They are in the plan of the progress. */
   readonly steps: LoadSteps;
@@ -281,9 +292,9 @@ async function loadNewTarget(
     progress.begin(steps.load);
     const run = await measureRun({
       ...options,
-      onProgress: ({ phase, elapsedS, totalS, completed: ratePerS, errors }) => {
-        const leftS = totalS - elapsedS;
-        progress.update({ phase: `${steps.name}: ${phase}`, elapsedS, totalS, leftS, ratePerS, errors });
+      onProgress: (reported) => {
+        const state = publishRequests(steps.name, reported, context);
+        progress.update({ ...state, phase: `${steps.name}: ${state.phase}`, leftS: state.totalS - state.elapsedS });
       },
       target,
       profile: withCompaction(load.profile, databaseBytes),

@@ -6,8 +6,6 @@ import type { Profile } from '../workload/index.ts';
 import { lengthS } from './knee.ts';
 import type { WithBackup } from './started-members.ts';
 
-export const CALIBRATION: Step = { phase: 'calibrating the load generator', aboutS: 4 };
-
 /** With the warm-up. */
 const START_S = 7;
 /** The generators start before a load, and the audit follows it. */

@@ -42,6 +42,7 @@ import {
   toggle,
   type Values,
 } from './options.ts';
+import { METRICS_LISTEN_OPTION, withLiveMetrics } from './metrics-listen.ts';
 import { ACCEPTANCE_OPTIONS } from './plan-file.ts';
 import { describedLoad } from './probed-load.ts';
 import { runProbes } from './run-probe.ts';
@@ -110,6 +111,7 @@ export const PROBE_OPTIONS = {
   ),
   peer: PEER_OPTIONS.peer,
   label: LABEL_OPTION,
+  metricsListen: METRICS_LISTEN_OPTION,
 };
 
 type ProbeArguments = Values<typeof PROBE_OPTIONS> & { readonly saveModel?: string | undefined };
@@ -137,9 +139,10 @@ export async function probeTask(
     return { ...probe, warnings: [...probe.warnings, fault] };
   };
   if (args.fromFio !== undefined) return (await judgeFio(args.fromFio, args, context)).map(completed);
-  return (await measure(args, context, onFailure, onPartial && ((soFar) => onPartial(completed(soFar))))).map(
-    completed,
+  const probes = await withLiveMetrics(args.metricsListen, context, (live) =>
+    measure(args, live, onFailure, onPartial && ((soFar) => onPartial(completed(soFar)))),
   );
+  return probes.map(completed);
 }
 
 function withUsableCluster(args: ProbeArguments, context: TaskContext): ProbeArguments {
@@ -224,6 +227,7 @@ async function measure(
       random: seededRandom(args.seed),
       signal,
       onPartial,
+      onSync: context.liveMetrics?.addSync,
       onProgress: (state, pathIndex) => tellProbe(progress, steps[pathIndex]!, state.path, state),
     },
     onFailure,
@@ -253,8 +257,8 @@ async function judgeFio(path: string, args: ProbeArguments, { signal }: TaskCont
 }
 
 export function tellProbe(progress: ProgressReporter, step: Step, diskName: string, state: ProbeProgress): void {
-  const { phase, elapsedS, leftS, p99Ms, notice } = state;
+  const { phase, elapsedS, leftS, p99Ms, maxMs, notice } = state;
   progress.begin(step);
   if (notice !== undefined) progress.note(notice);
-  progress.update({ phase: `${diskName}: ${phase}`, elapsedS, leftS, ...definedOf({ p99Ms }) });
+  progress.update({ phase: `${diskName}: ${phase}`, elapsedS, leftS, ...definedOf({ p99Ms, maxMs }) });
 }

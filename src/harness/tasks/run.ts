@@ -11,8 +11,15 @@ import type { TaskContext } from './context.ts';
 import { lengthS, MOST_TRIALS, searchKnee } from './knee.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
-import { forTarget, LOAD_OPTIONS, measureCeiling, measureLoad, type LoadArguments } from './load-options.ts';
-import { AROUND_LOAD_S, CALIBRATION, inOrder, loadSteps } from './load-steps.ts';
+import {
+  forTarget,
+  LOAD_OPTIONS,
+  measureLoad,
+  publishRequests,
+  withLoadSetup,
+  type LoadArguments,
+} from './load-options.ts';
+import { AROUND_LOAD_S, inOrder, loadSteps } from './load-steps.ts';
 import type { MeasureRunOptions } from './measure-run.ts';
 import { grouped, option, text, toggle, type Kind } from './options.ts';
 import { describedSizing } from './probed-load.ts';
@@ -96,7 +103,11 @@ export function loadOf(
   return { profile, spec, isRemote };
 }
 
-export async function runTask(given: RunArguments, context: TaskContext): Promise<Run> {
+export function runTask(args: RunArguments, context: TaskContext): Promise<Run> {
+  return withLoadSetup(args, context, runOnTarget);
+}
+
+async function runOnTarget(given: RunArguments, context: TaskContext): Promise<Run> {
   const args = forTarget(given, context);
   const load = loadOf(args, context);
   protectLiveEtcd([load.spec], args);
@@ -117,12 +128,11 @@ async function runLoad(
   await checkLoad([profile], spec, args);
   const search = args.findKnee ? kneeSearch(profile, args, context) : undefined;
   const steps = loadSteps(profile.name, profile, spec, args);
-  progress.plan([...(isRemote ? [] : [CALIBRATION]), ...inOrder(steps, search?.step)]);
+  progress.plan(inOrder(steps, search?.step));
   const agents = isRemote ? await startGeneratorHosts(args, context) : undefined;
   try {
     const remote = agents && (await generatorsOn(agents.agents, args.generators ?? agents.agents.length, clock));
-    const ceilingPerS = isRemote ? undefined : await measureCeiling([profile], args, context);
-    const load = { profile, spec, steps, ceilingPerS, facts, described, prefix: args.prefix, remote };
+    const load = { profile, spec, steps, facts, described, prefix: args.prefix, remote };
     return await measureLoad({ ...load, findKnee: search?.find }, args, context);
   } finally {
     await agents?.close();
@@ -132,8 +142,9 @@ async function runLoad(
 function kneeSearch(
   profile: Profile,
   { slo = objectiveOf(profile) ?? parseSlo(DEFAULT_SLO), durationS: trialS = KNEE_TRIAL_S }: RunArguments,
-  { progress }: TaskContext,
+  context: TaskContext,
 ): { step: Step; find: (options: MeasureRunOptions) => Promise<Knee> } {
+  const { progress } = context;
   const aboutS = MOST_TRIALS * (lengthS(profile, trialS) + AROUND_LOAD_S);
   const step = { phase: 'searching for the highest rate', aboutS, mayEndEarly: true };
   const find = (options: MeasureRunOptions): Promise<Knee> => {
@@ -142,8 +153,8 @@ function kneeSearch(
       ...options,
       slo,
       trialS,
-      onProgress: ({ elapsedS, totalS, completed, errors }) =>
-        progress.update({ phase: step.phase, elapsedS, totalS, ratePerS: completed, errors }),
+      onProgress: (reported) =>
+        progress.update({ ...publishRequests(`${profile.name} (trials)`, reported, context), phase: step.phase }),
       onTrial: (text, leftS) => {
         progress.update({ phase: step.phase, elapsedS: 0, ...definedOf({ leftS }) });
         progress.note(text);

@@ -22,6 +22,7 @@ import {
   wholeNumber,
   type Values,
 } from './options.ts';
+import { RELEASES_OPTION } from './released-etcd.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
 /** Three members tolerate the loss of one, as Kubernetes control planes do. */
@@ -77,7 +78,12 @@ export function memberSpec({
 
 export const TARGET_OPTIONS = grouped('Target (default: a bundled cluster that is started for the run)', {
   members: option('--members', memberCount, `Members to start (default: ${DEFAULT_MEMBERS})`),
-  etcd: option('--etcd', text('BINARY'), 'Start this etcd binary instead: a path, or a name in PATH'),
+  etcd: option(
+    '--etcd',
+    text('BINARY'),
+    'Start this etcd instead: a path, a name in PATH, or a version such as 3.6.16',
+  ),
+  releases: RELEASES_OPTION,
   ...CONNECTION_OPTIONS,
   dataRoot: option(
     '--data-root',

@@ -46,7 +46,7 @@ async function helper(file, args) {
 
 /** A server that answers puts without doing anything. */
 export async function nullServer() {
-  const { child, hello } = await helper('../../../dist/harness/runner/worker/null-server-process.js', []);
+  const { child, hello } = await helper('null-server.mjs', []);
   return { child, endpoint: `127.0.0.1:${hello}`, stop: () => child.kill('SIGKILL') };
 }
 

@@ -11,7 +11,7 @@ import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import type { ResultOf } from '../../../src/harness/report/index.ts';
 import type { Probe } from '../../../src/harness/results/run/index.ts';
 import { readResult } from '../../../src/harness/store/read-result.ts';
-import { measureCeiling, measureLoad } from '../../../src/harness/tasks/load-options.ts';
+import { measureLoad } from '../../../src/harness/tasks/load-options.ts';
 import { runCli } from '../../support/cli.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
@@ -27,7 +27,6 @@ vi.mock('../../../src/harness/report/charts/draw.ts', async (original) => ({
   draw: () => Promise.resolve('<svg></svg>'),
 }));
 vi.mocked(hostTree).mockReturnValue(recordedTree({ files: {}, links: {} }));
-vi.mocked(measureCeiling).mockResolvedValue(10_000);
 
 const LOADS = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
 

@@ -12,7 +12,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 
-const CALIBRATION = ['null-server-process', 'load-process'];
 /** Longer than a test may take, so that nothing ends by itself. */
 const DURATION = '10m';
 
@@ -89,8 +88,6 @@ async function killWhile(args: readonly string[], wanted: readonly string[]): Pr
 }
 
 describe.skipIf(!existsSync('/proc/self/stat'))('after a SIGKILL', () => {
-  it('no process of the calibration is left', () => killWhile(['check-perf-s'], CALIBRATION));
-
   it('no bundled member, load generator or watcher is left', () =>
     killWhile(['event-flood', '--members', '3'], ['--name=member-3', 'load-process', 'etcdmark-guard']));
 

@@ -1,4 +1,4 @@
-/** An unusable target is reported before the calibration and the disk probe, which take seconds. */
+/** An unusable target is reported before the disk probe and the load. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:net';
@@ -120,7 +120,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
     expect(exitCode).toBe(1);
   });
 
-  it('that holds Kubernetes data is reported before the calibration', async () => {
+  it('that holds Kubernetes data is reported before the load', async () => {
     etcd = await startRealEtcd();
     const control = connectControl({ endpoints: [etcd.endpoint] });
     await control.put({ key: '/registry/pods/default/x', value: new Uint8Array([1]) });
@@ -140,7 +140,7 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     rmSync(root, { recursive: true, force: true });
   });
 
-  it('is refused before the calibration if the load does not fit', async () => {
+  it('is refused before the load if the load does not fit', async () => {
     const run = ['run', 'large-objects', '--data-root', volume.path];
     const { exitCode, stderr } = await runCli(run);
     expect(stderr).toMatch(

@@ -197,7 +197,10 @@ describeWithPeers(['promtool'], 'the alerts', () => {
   it('are printed as rules, for the operator and as a dashboard', async () => {
     expect((await runCli(['alerts'])).stdout).toBe(readFileSync(rules, 'utf8'));
     expect((await runCli(['alerts', '--format', 'prometheus-rule'])).stdout).toContain('kind: PrometheusRule');
-    const { panels } = JSON.parse((await runCli(['alerts', '--format', 'grafana'])).stdout) as { panels: unknown[] };
-    expect(panels.length).toBe(new Set(alerts().map(({ title }) => title)).size);
+    const { panels } = JSON.parse((await runCli(['alerts', '--format', 'grafana'])).stdout) as {
+      panels: { title: string }[];
+    };
+    const titles = panels.map(({ title }) => title);
+    expect(titles.slice(0, titles.indexOf('etcdmark'))).toEqual([...new Set(alerts().map(({ title }) => title))]);
   });
 });

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { withoutSecrets } from '../../../src/common/base/secrets.ts';
 import { defaultRules, METRIC_NAMES, METRICS } from '../../../src/harness/judge/gate/metrics.ts';
 import { acceptRegressions, parseRules } from '../../../src/harness/gate/rules.ts';
-import { changesBetween, parseSide, versionOf } from '../../../src/harness/gate/side.ts';
+import { changesBetween, parseSide } from '../../../src/harness/gate/side.ts';
 
 const side = (text: string) => parseSide(text, '--candidate', {});
 
@@ -46,15 +46,6 @@ describe('a side of a gate', () => {
       kind: 'endpoints',
       connection: { endpoints: { length: 2 } },
     });
-  });
-
-  it.each([
-    ['3.6.16 --snapshot-count=100', '3.6.16'],
-    ['v3.6.16', '3.6.16'],
-    ['./3.6.16', undefined],
-    ['bundled', undefined],
-  ])('knows the version in %j', (text, version) => {
-    expect(versionOf(side(text))).toBe(version);
   });
 
   it.each([

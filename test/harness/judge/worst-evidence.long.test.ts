@@ -9,7 +9,7 @@ import { runResult } from '../../../src/harness/assemble/run.ts';
 import { RECIPES } from '../../../src/harness/probe/index.ts';
 import { workerRunner } from '../../../src/harness/probe/load/worker-runner.ts';
 import { VERDICTS } from '../../../src/harness/results/run/index.ts';
-import { measureCeiling, measureLoad } from '../../../src/harness/tasks/load-options.ts';
+import { measureLoad } from '../../../src/harness/tasks/load-options.ts';
 import { agreedVerdict } from '../../support/agreed-verdict.ts';
 import { recordedTree } from '../../support/recorded-tree.ts';
 import { HEALTHY_MEMBER, type SimulatedMember, simulatedRun } from '../../support/simulated-run.ts';
@@ -24,7 +24,6 @@ vi.mock('../../../src/harness/report/charts/draw.ts', async (original) => ({
   draw: () => Promise.resolve('<svg></svg>'),
 }));
 vi.mocked(hostTree).mockReturnValue(recordedTree({ files: {}, links: {} }));
-vi.mocked(measureCeiling).mockResolvedValue(10_000);
 
 const folder = mkdtempSync(join(tmpdir(), 'etcdmark-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -4,6 +4,8 @@ import { showProgress } from '../../../src/harness/report/index.ts';
 import { asRepetition, progressByShare } from '../../../src/harness/results/progress.ts';
 
 const CLEAR = '\r\u001b[2K';
+const UP = '\u001b[1A\u001b[2K';
+const LIVE = { ratePerS: 12_345.4, p50Ms: 12.3, p99Ms: 123, walFsyncP99Ms: 13.9, errors: 1_234 };
 const PROBE = { phase: 'probing the disk', aboutS: 60 };
 const LOAD = { phase: 'sending the load', aboutS: 40 };
 
@@ -42,8 +44,24 @@ describe('progress on a terminal', () => {
   it('takes the time left from the work, if that knows better', () => {
     const { progress, line } = setUp();
     progress.begin(PROBE);
-    progress.update({ phase: 'wal', elapsedS: 0, leftS: 5, p99Ms: 8.4 });
-    expect(line()).toContain('wal · about 45 s left · p99 8.4 ms');
+    progress.update({ phase: 'wal', elapsedS: 0, leftS: 5 });
+    expect(line()).toContain('wal · about 45 s left');
+  });
+
+  it('shows all live figures in 80 columns, and erases both lines', () => {
+    const { progress, written, line } = setUp({ columns: 80 });
+    progress.update({ phase: 'rise', elapsedS: 1, ...LIVE });
+    expect(line()).toBe('rise\n12,345 req/s   p50 12.3 ms   p99 123 ms   1,234 errors   WAL fsync p99 13.9 ms');
+    progress.update({ phase: 'wal', elapsedS: 1, p99Ms: 8.4, maxMs: 31 });
+    progress.note('near a limit');
+    progress.hide();
+    const probing = 'wal\np99 8.4 ms   longest sync 31 ms';
+    expect(written.slice(1)).toEqual([
+      CLEAR + UP + probing,
+      `${CLEAR + UP}near a limit\n`,
+      CLEAR + probing,
+      CLEAR + UP,
+    ]);
   });
 
   it('never says 0 s: a step that is overdue, or has no estimate, says how long it has taken', () => {
@@ -80,7 +98,7 @@ describe('progress on a terminal', () => {
   it.each([5, 20, 40, 60, 80, 120])('fits %d columns, and cuts the phase before the time left', (columns) => {
     const { progress, line } = setUp({ columns });
     progress.begin(PROBE);
-    progress.update({ phase: '/ディスク'.repeat(30), elapsedS: 0, ratePerS: 200 });
+    progress.update({ phase: '/ディスク'.repeat(30), elapsedS: 0 });
     expect(stringWidth(line())).toBeLessThan(columns);
     expect(/step 1 of 2 · .+… · about 100 s left$/.test(line())).toBe(columns >= 40);
   });
@@ -114,6 +132,18 @@ describe('progress in a log', () => {
       'step 1 of 2 · trial 29 · about 70 s left · 30 s so far\n',
       'step 2 of 2 · sending the load · about 40 s left\n',
     ]);
+  });
+
+  it('has a line with the live figures every 10 s', () => {
+    const { progress, written, wait } = setUp({ isTerminal: false });
+    progress.begin(LOAD);
+    for (let second = 0; second < 35; second++) {
+      progress.update({ phase: 'rise', elapsedS: second, ...LIVE });
+      wait(1);
+    }
+    expect(
+      written.map((text) => /(\d+) s so far · 12,345 req\/s · p50 .* fsync p99 13.9 ms\n$/.exec(text)?.[1]),
+    ).toEqual([undefined, '10', '20', '30']);
   });
 
   it('has a line every five minutes of a long step', () => {

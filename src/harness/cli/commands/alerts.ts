@@ -1,7 +1,8 @@
 /** `etcdmark alerts`: Prometheus rules and a Grafana dashboard with the limits that etcdmark uses. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
-import { alerts, dashboard } from '../../diagnose/alerts.ts';
+import { alerts } from '../../diagnose/alerts.ts';
+import { dashboard } from '../../diagnose/dashboard.ts';
 import { prometheusRuleText, rulesText } from '../../report/formats/prometheus-rules.ts';
 import { answered } from '../../report/index.ts';
 import { defineCommand, jsonText } from '../command.ts';

@@ -39,7 +39,9 @@ export interface MeasureContext {
   readonly runner: LoadRunner;
   readonly clock: Clock;
   readonly signal: AbortSignal | undefined;
-  readonly onSecond: (second: Second) => void;
+  /** Called after each second, with the judged latencies so far. */
+  readonly onSecond: (elapsedS: number, soFar: Latency) => void;
+  readonly onSync?: ((syncMs: number) => void) | undefined;
   /** Gets the measurement so far, every minute. */
   readonly onPartial?: ((measurement: Measurement) => void) | undefined;
 }
@@ -91,7 +93,9 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
   const writes = newHistogram();
   const switches = newHistogram();
   const store = sampleStore();
-  const series = secondSeries(context.onSecond);
+  const series = secondSeries(({ t }) =>
+    context.onSecond(t + 1, judgedLatency.weighed(compactionWeight(commits.compactions(), durationMs).weight)),
+  );
   const windows = windowLog(limits);
   const log = stallLog((ms) => windows.add('writeWaitMs', ms));
   const commits = commitLog(beside?.shape.compaction, (ms) => windows.add('backendCommitMs', ms));
@@ -127,6 +131,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
       judgedLatency.add(value, isCompacting);
       windows.add('walFsyncMs', value);
       if (syncs !== judgedLatency) syncs.add(sample.syncMs, isCompacting);
+      context.onSync?.(sample.syncMs);
       recordMs(writes, sample.writeMs);
       if (sample.switchMs > 0) recordMs(switches, sample.switchMs);
       store.add(value, durationMs);

@@ -168,7 +168,7 @@ function memberFacts(run: Run): Blocks {
     ['Database in use', ifKnown(server.dbInUseBytes, formatBytes)],
     ['Watch events', watch.events === 0 ? null : `${formatCount(watch.events)}, ${countOf(watch.gaps, 'gap')}`],
     latency('Watch delivery', watch.deliveryMs),
-    ['Highest rate of the load generator', ifKnown(generator.ceilingPerS, formatRate)],
+    ['Load generator capacity, at least', ifKnown(generator.ceilingPerS, formatRate)],
     ['CPU time of the load generator per request', ifKnown(generator.cpuUsPerOp, (us) => `${formatNumber(us)} µs`)],
     ['Event loop delay p99 of the load generator', ifKnown(generator.eventLoopDelayP99Ms, formatMs)],
     latency('Delay of requests behind their schedule', generator.scheduleLagMs),

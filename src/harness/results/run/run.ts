@@ -286,7 +286,10 @@ const ServerStatsSchema = storedObject({
 export type ServerStats = z.infer<typeof ServerStatsSchema>;
 
 const GeneratorStatsSchema = storedObject({
-  /** The highest rate this machine can send to a server that does nothing; null if it was not measured. */
+  /**
+   * The rate that the generators could at least sustain, from their CPU time per request. Releases up to 1.2.0 measured it with puts to a
+   * server that does nothing. Null if unknown.
+   */
   ceilingPerS: z.number().nonnegative().nullable(),
   cpuUsPerOp: z.number().nonnegative().nullable(),
   eventLoopDelayP99Ms: z.number().nonnegative().nullable(),

@@ -213,7 +213,7 @@ export class Driver {
     this.firstClass[active.source] ??= call.class;
     const sentMs = this.sendTimeMs();
     recorder.sent(readyMs, sentMs);
-    recorder.planned(active.plannedMs);
+    recorder.planned(active.plannedMs, active.client === undefined);
     if (call.method === 'leaseRevoke') ledger.revoking(call.request.id ?? 0n);
     active.sent(call, intendedMs, sentMs, revisions.highest);
     if (call.method === 'watch') openAndCloseWatch(this.options, call.request, active.connection, active);
@@ -290,7 +290,7 @@ export class Driver {
     const { recorder, sourceNames, clock } = this.options;
     const name = this.firstClass[source] ?? sourceNames[source]!;
     recorder.skipped(name, intendedMs, clock.nowMs());
-    recorder.planned(intendedMs);
+    recorder.planned(intendedMs, true);
   }
 
   private finish(active: ActiveOperation, nowMs = this.options.clock.nowMs()): void {

@@ -18,6 +18,7 @@ import {
   writingShards,
 } from '../../workload/index.ts';
 import { type LoadCaller, type LoadClient, connectLoadClient } from '../client/index.ts';
+import { everySecond } from '../every-second.ts';
 import { Driver } from './driver.ts';
 import type { FromWorker, LoadReport, LoadTaskConfig, ToWorker, WatchTaskConfig } from './generator.ts';
 import { type Pacer, startPacer } from './pacer.ts';
@@ -148,7 +149,9 @@ class LoadTask {
       startMs,
       mostInFlight,
     });
-    await this.driver.run();
+    // Responses end a second too, but a stalled target sends none.
+    const seconds = everySecond(clock, startMs, () => this.recorder!.turnTo(clock.nowMs()));
+    await this.driver.run().finally(() => seconds.cancel());
     this.recorder.flush();
   }
 

@@ -27,6 +27,8 @@ export interface SecondRecord {
   completed: Record<string, number>;
   errors: number;
   skipped: number;
+  /** Requests of open loops that were sent or skipped. Generators up to 1.2.0 do not report it. */
+  due?: number;
   response: SparseCounts;
   service: SparseCounts;
 }
@@ -56,6 +58,7 @@ export class Recorder {
   private secondEndsMs: number;
   private secondErrors = 0;
   private secondSkipped = 0;
+  private secondDue = 0;
   private readonly secondResponse = newCounts();
   private readonly secondService = newCounts();
   private secondTouched = false;
@@ -118,7 +121,12 @@ export class Recorder {
     this.lag[this.phaseOf(readyMs)]![bucketOf(sentMs - readyMs)]!++;
   }
 
-  planned(plannedMs: number): void {
+  /** A closed loop that is behind has not sent its due requests yet, so only open loops count towards the current second. */
+  planned(plannedMs: number, isOpenLoop: boolean): void {
+    if (isOpenLoop) {
+      this.secondDue++;
+      this.secondTouched = true;
+    }
     const atMs = Math.max(0, plannedMs - this.startMs);
     const second = Math.floor(atMs / 1_000);
     while (this.plannedBySecond.length <= second) this.plannedBySecond.push(0);
@@ -144,7 +152,7 @@ export class Recorder {
   }
 
   /** Reports the current second if it has ended by `nowMs`, and starts the next. */
-  private turnTo(nowMs: number): void {
+  turnTo(nowMs: number): void {
     if (nowMs < this.secondEndsMs) return;
     this.flush();
     this.second = Math.floor((nowMs - this.startMs) / 1_000);
@@ -164,11 +172,13 @@ export class Recorder {
       completed,
       errors: this.secondErrors,
       skipped: this.secondSkipped,
+      due: this.secondDue,
       response: sparse(this.secondResponse),
       service: sparse(this.secondService),
     });
     this.secondErrors = 0;
     this.secondSkipped = 0;
+    this.secondDue = 0;
     this.secondResponse.fill(0);
     this.secondService.fill(0);
     this.secondTouched = false;

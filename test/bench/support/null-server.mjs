@@ -1,8 +1,9 @@
 /** A server that only answers Puts. The rate that a generator reaches against it is the generator's own limit. */
-import { METHODS } from '../../../common/api/index.ts';
-import { realClock } from '../../../common/platform/clock.ts';
-import { GrpcServer, tcpNetwork } from '../../../common/wire/index.ts';
-import { codecs } from '../../../common/wire/messages/index.ts';
+import process from 'node:process';
+import { METHODS } from '../../../dist/common/api/index.js';
+import { realClock } from '../../../dist/common/platform/clock.js';
+import { GrpcServer, tcpNetwork } from '../../../dist/common/wire/index.js';
+import { codecs } from '../../../dist/common/wire/messages/index.js';
 
 const server = new GrpcServer({ clock: realClock() });
 let revision = 1;
@@ -13,7 +14,7 @@ const listener = tcpNetwork().listen(
   (duplex, remoteAddress) => server.serve(duplex, { remoteAddress, encrypted: false }),
   (bound) => {
     if (bound instanceof Error) throw bound;
-    process.send?.(bound.port);
+    process.send(bound.port);
   },
 );
 process.on('disconnect', () => {

@@ -1,0 +1,32 @@
+/** Serves `/metrics` for Prometheus. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+
+const MAX_CONNECTIONS = 50;
+
+export interface MetricsServer {
+  readonly port: number;
+  readonly close: () => void;
+}
+
+/** `scrape` returns the metrics in the text format. Without a host, it listens on all interfaces. Rejects if the address cannot be used. */
+export async function serveMetrics(
+  address: { readonly host?: string; readonly port: number },
+  scrape: () => string,
+): Promise<MetricsServer> {
+  const server = createServer((request, response) => {
+    const isMetrics = request.method === 'GET' && request.url?.split('?')[0] === '/metrics';
+    response.writeHead(isMetrics ? 200 : 404, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' });
+    response.end(isMetrics ? scrape() : 'The metrics are at /metrics\n');
+  });
+  server.maxConnections = MAX_CONNECTIONS;
+  await once(server.listen({ ...address, ipv6Only: address.host !== undefined }), 'listening');
+  return {
+    port: (server.address() as AddressInfo).port,
+    close: () => {
+      server.close();
+      server.closeAllConnections();
+    },
+  };
+}

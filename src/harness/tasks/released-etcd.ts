@@ -1,0 +1,30 @@
+/** Lets `--etcd` and the sides of a gate name a version of etcd, which is then downloaded. */
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { releasedEtcd, RELEASES_URL } from '../cluster/index.ts';
+import type { TaskContext } from './context.ts';
+import { option, text } from './options.ts';
+
+export const RELEASES_OPTION = option(
+  '--releases',
+  text('URL'),
+  'Where versions of etcd are downloaded from, such as a mirror',
+  RELEASES_URL,
+);
+
+/** Resolves with the path of the release if `binary` is a version such as 3.6.16, and otherwise with `binary` itself. */
+export async function resolveEtcd(
+  binary: string,
+  { releases, snapshot }: { readonly releases: string; readonly snapshot: string | undefined },
+  { env, signal, progress }: TaskContext,
+): Promise<string> {
+  const version = /^v?(\d+\.\d+\.\d+)$/.exec(binary)?.[1];
+  if (version === undefined) return binary;
+  return releasedEtcd(version, {
+    folder: join(env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'etcdmark', 'etcd'),
+    url: releases.replace(/\/+$/, ''),
+    needsTools: snapshot !== undefined,
+    signal,
+    onDownload: (url) => progress.note(`downloading ${url}`),
+  });
+}
