@@ -1,19 +1,26 @@
-/** Whether a target held one rate in the search for its highest. A trial is judged as any run is. */
+/** Whether one trial of the headroom search met the SLO. A trial is judged like any run, and only a pass counts. */
 import { sharingMembers } from '../results/run/describe.ts';
 import type { Headroom, Reason, Run } from '../results/run/index.ts';
 import { isMiss } from './run/reasons.ts';
 
 export interface Miss extends Pick<Headroom, 'limit' | 'isLowerBound'> {
   readonly reason: Reason;
+  /** True if the trial had no requests or no metrics. A lower rate would not have them either. */
+  readonly isUnmeasured?: boolean;
 }
 
-/** Undefined if the rate was held. A p99 of the disk that has too few samples to be sure is no miss. */
+const UNMEASURED = ['total.scheduled', 'server.unseenMembers'];
+
+/** Undefined if the trial passed. */
 export function whyMissed(run: Run): Miss | undefined {
-  const { reasons = [], profile, cause } = run;
-  const isUnmeasured = ({ metric, verdict }: Reason): boolean =>
-    verdict !== 'pass' && (profile.thresholds ?? []).some((one) => one.metric === metric);
-  const reason = reasons.find((one) => isMiss(one) || isUnmeasured(one));
+  const { reasons = [], cause } = run;
+  // A fault of the volume itself does not depend on the rate, and the run after the search reports it.
+  const unmet = reasons.filter((one) => one.verdict !== 'pass' && !one.isWarning && !one.metric.startsWith('target.'));
+  const reason = unmet.find(isMiss) ?? unmet[0];
   if (reason === undefined) return undefined;
+  if (!isMiss(reason)) {
+    return { reason, limit: 'inconclusive', isLowerBound: true, isUnmeasured: UNMEASURED.includes(reason.metric) };
+  }
   const limit = cause?.cause === 'disk-neighbour' ? 'disk' : (cause?.cause ?? 'unknown');
   if (reason.doubt === 'generator' || limit === 'generator') return { reason, limit: 'generator', isLowerBound: true };
   // In production, a member has neither the load generator on its CPUs nor other members on its disk.

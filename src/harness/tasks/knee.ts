@@ -1,12 +1,10 @@
-/**
- * Finds the knee: the highest rate at which a run of a profile meets its limits. The search doubles the rate until a
- * trial fails, then halves the gap. The Universal Scalability Law is fitted to all trials.
- */
+/** Finds the knee: the highest rate at which a run of a profile meets its limits. The Universal Scalability Law is fitted to all trials. */
 import { OperationError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { AlarmType } from '../../common/api/index.ts';
 import { type ControlClient, withControl } from '../cluster/control/index.ts';
 import { DEFAULT_THRESHOLDS, isNearQuota } from '../judge/index.ts';
+import { type Outcome, searchState } from '../judge/knee-search.ts';
 import { type Miss, whyMissed } from '../judge/trial.ts';
 import { missText } from '../wording/load.ts';
 import { formatMs, formatRate, formatSeconds, wrongAnswers, type Knee, type Run } from '../results/run/index.ts';
@@ -15,10 +13,6 @@ import { fitProfile, measuredMs, type Profile } from '../workload/index.ts';
 import { type Slo, withObjective } from '../runner/objective.ts';
 import { compactHistory } from '../runner/safety.ts';
 import { measureRun, type MeasureRunOptions } from './measure-run.ts';
-
-/** The search ends when the passing and the failing rate differ by less than this share. */
-const PRECISION = 0.1;
-export const MOST_TRIALS = 14;
 
 export interface Trial {
   /** The scheduled rate. */
@@ -33,8 +27,8 @@ interface KneeProgress {
   readonly last: Knee['points'][number];
   /** Undefined after the last trial. */
   readonly nextPerS: number | undefined;
-  /** The most trials that may follow; undefined until a rate was not held. */
-  readonly mostLeft: number | undefined;
+  /** Undefined until the knee is bracketed. */
+  readonly trialsLeft: number | undefined;
 }
 
 interface KneeOptions {
@@ -45,64 +39,43 @@ interface KneeOptions {
   readonly trial: (scale: number) => Promise<Trial>;
 }
 
-export async function findKnee(options: KneeOptions): Promise<Knee> {
-  const { slo, seed, trial, onTrial } = options;
-  const points: (Knee['points'][number] & { readonly scale: number })[] = [];
-  let low = 0;
-  let high = Infinity;
-  let nearestMiss: Miss | undefined;
-  let next: number | undefined = 1;
-  while (next !== undefined) {
-    const scale: number = next;
-    const { ratePerS, total, miss } = await trial(scale);
-    const { p50, p99 } = total.responseMs;
-    const held = miss === undefined;
-    const last = {
-      ratePerS,
-      achievedPerS: total.ratePerS,
-      p50Ms: p50 ?? 0,
-      p99Ms: p99 ?? 0,
-      held,
-      ...(!held && { miss: missText(miss) }),
-    };
-    points.push({ ...last, scale });
-    if (held) low = scale;
-    else high = scale;
-    nearestMiss = miss ?? nearestMiss;
-    const mostLeft = Math.min(MOST_TRIALS - points.length, trialsLeft(low, high));
-    next = mostLeft === 0 ? undefined : nextScale(low, high);
-    onTrial?.({
-      count: points.length,
-      last,
-      nextPerS: next && (ratePerS * next) / scale,
-      mostLeft: high === Infinity && next !== undefined ? undefined : mostLeft,
-    });
+export async function findKnee({ slo, seed, trial, onTrial }: KneeOptions): Promise<Knee> {
+  const history: (Trial & Outcome)[] = [];
+  let search = searchState(history);
+  while (search.nextScale !== undefined) {
+    const scale = search.nextScale;
+    const last = { ...(await trial(scale)), scale };
+    history.push(last);
+    search = searchState(history);
+    const nextPerS = search.nextScale && (last.ratePerS * search.nextScale) / scale;
+    onTrial?.({ count: history.length, last: pointOf(last), nextPerS, trialsLeft: search.trialsLeft });
   }
-  const rateOf = (scale: number): number | undefined => points.find((point) => point.scale === scale)?.ratePerS;
-  const lowest = rateOf(low);
-  const highest = rateOf(high);
-  const tried = points.toSorted((a, b) => a.ratePerS - b.ratePerS);
-  const { limit = 'none', isLowerBound = true } = nearestMiss ?? {};
+  const { trials, met, missed } = search;
+  // An empty trial at the lowest rate does not explain why the higher ones missed.
+  const measuredMiss = trials.find(({ miss }) => miss && !miss.isUnmeasured)?.miss;
+  const { limit = 'none', isLowerBound = true } = (met ? undefined : measuredMiss) ?? missed?.miss ?? {};
+  const points = trials.map(pointOf);
   return {
     slo: slo.text,
     limitMs: slo.limitMs,
-    headroom: { factor: low, ...(nearestMiss && { missedFactor: high }), limit, isLowerBound },
-    maxRatePerS: lowest ?? null,
-    intervalPerS: lowest === undefined || highest === undefined ? null : [lowest, highest],
-    points: tried.map(({ scale: _, ...point }) => point),
-    ...scalability(tried, seed),
+    headroom: { factor: met?.scale ?? 0, ...(missed && { missedFactor: missed.scale }), limit, isLowerBound },
+    maxRatePerS: met?.ratePerS ?? null,
+    intervalPerS: met && missed ? [met.ratePerS, missed.ratePerS] : null,
+    points,
+    ...scalability(points, seed),
   };
 }
 
-function nextScale(low: number, high: number): number {
-  if (high === Infinity) return 2 * low;
-  return low === 0 ? high / 2 : Math.sqrt(low * high);
-}
-
-/** Each trial halves the gap between the rates on a logarithmic scale. */
-function trialsLeft(low: number, high: number): number {
-  if (low === 0 || high === Infinity) return MOST_TRIALS;
-  return Math.max(0, Math.ceil(Math.log2(Math.log(high / low) / -Math.log(1 - PRECISION))));
+function pointOf({ ratePerS, total, miss }: Trial): Knee['points'][number] {
+  const { p50, p99 } = total.responseMs;
+  return {
+    ratePerS,
+    achievedPerS: total.ratePerS,
+    p50Ms: p50 ?? 0,
+    p99Ms: p99 ?? 0,
+    held: miss === undefined,
+    ...(miss && { miss: missText(miss) }),
+  };
 }
 
 function scalability(points: Knee['points'], seed: number): Pick<Knee, 'usl'> {
@@ -123,7 +96,7 @@ interface SearchKneeOptions extends MeasureRunOptions {
   readonly slo: Slo;
   /** Measured time per trial. `durationS` is that of the run after the search. */
   readonly trialS: number;
-  /** Gets one line after each trial, and the most that the search still takes if that is known. */
+  /** Gets one line after each trial, and how long the search still takes if that is known. */
   readonly onTrial: (text: string, leftS: number | undefined) => void;
 }
 
@@ -138,7 +111,7 @@ export function searchKnee({ slo, trialS, onTrial, ...options }: SearchKneeOptio
     seed,
     onTrial: (progress) => {
       const meanTrialS = (clock.nowMs() - startMs) / progress.count / 1_000;
-      onTrial(trialText(progress, meanTrialS, longerS), progress.mostLeft && progress.mostLeft * meanTrialS);
+      onTrial(trialText(progress, meanTrialS, longerS), progress.trialsLeft && progress.trialsLeft * meanTrialS);
     },
     trial: (scale) => runTrial({ ...options, profile, rateScale: rateScale * scale, durationS: trialS }),
   });
@@ -193,17 +166,17 @@ async function isNearlyFull({ server, target }: Run, control: ControlClient): Pr
 }
 
 /**
- * `trial 4: 2,980/s, p99 41 ms, held; next 4,200/s; at most 2 min left`. The time includes the run after the search, whose load takes
+ * `trial 4: 2,980/s, p99 41 ms, met the SLO; next 4,200/s; about 2 min left`. The time includes the run after the search, whose load takes
  * `longerS` longer than that of a trial.
  */
 export function trialText(
-  { count, last, nextPerS, mostLeft }: KneeProgress,
+  { count, last, nextPerS, trialsLeft }: KneeProgress,
   meanTrialS: number,
   longerS: number,
 ): string {
-  const outcome = last.miss === undefined ? 'held' : `not held: ${last.miss}`;
+  const outcome = last.miss === undefined ? 'met the SLO' : `did not meet the SLO: ${last.miss}`;
   const next = nextPerS === undefined ? 'the whole profile' : formatRate(nextPerS);
-  const leftS = ((mostLeft ?? 0) + 1) * meanTrialS + longerS;
-  const left = mostLeft === undefined ? '' : `; at most ${formatSeconds(Math.ceil(leftS))} left`;
+  const leftS = ((trialsLeft ?? 0) + 1) * meanTrialS + longerS;
+  const left = trialsLeft === undefined ? '' : `; about ${formatSeconds(Math.ceil(leftS))} left`;
   return `trial ${count}: ${formatRate(last.ratePerS)}, p99 ${formatMs(last.p99Ms)}, ${outcome}; next ${next}${left}`;
 }

@@ -9,7 +9,7 @@ import { option, type Kind } from './options.ts';
 /** The scrape interval of Prometheus' example configuration. With a longer one, the end of a run is not scraped. */
 const MAX_FINAL_WAIT_MS = 15_000;
 
-interface ListenAddress {
+export interface ListenAddress {
   /** As typed, so an IPv6 address has its brackets. */
   readonly host: string;
   readonly port: number;

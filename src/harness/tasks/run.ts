@@ -3,12 +3,13 @@ import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { generatorsOn, startGeneratorPods, type StartedAgents } from '../fleet/index.ts';
+import { MAX_TRIALS } from '../judge/knee-search.ts';
 import type { Step } from '../results/progress.ts';
 import type { Knee, Run, Sizing } from '../results/run/index.ts';
 import { assertActionsAllowed, objectiveOf, parseSlo, withObjective } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
 import type { TaskContext } from './context.ts';
-import { lengthS, MOST_TRIALS, searchKnee } from './knee.ts';
+import { lengthS, searchKnee } from './knee.ts';
 import { protectLiveEtcd } from './live-etcd.ts';
 import { checkLoad } from './load-checks.ts';
 import {
@@ -54,7 +55,7 @@ export const RUN_OPTIONS = {
     isSettable: true,
   },
   prefix: option('--prefix', keyPrefix, 'Prefix of the keys to write (default: /etcdmark/registry)'),
-  findKnee: toggle('--find-knee', 'Search for how many times this load the target carries within its limits'),
+  findKnee: toggle('--find-knee', 'Search for the highest request rate that meets the SLO'),
   slo: option(
     '--slo',
     { placeholder: 'SLO', parse: parseSlo },
@@ -145,7 +146,7 @@ function kneeSearch(
   context: TaskContext,
 ): { step: Step; find: (options: MeasureRunOptions) => Promise<Knee> } {
   const { progress } = context;
-  const aboutS = MOST_TRIALS * (lengthS(profile, trialS) + AROUND_LOAD_S);
+  const aboutS = MAX_TRIALS * (lengthS(profile, trialS) + AROUND_LOAD_S);
   const step = { phase: 'searching for the highest rate', aboutS, mayEndEarly: true };
   const find = (options: MeasureRunOptions): Promise<Knee> => {
     progress.begin(step);

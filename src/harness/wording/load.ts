@@ -1,7 +1,7 @@
-/** How much more load a target carries, and how the load generator was at its limit. */
+/** The headroom of a target, and the evidence that the load generator was saturated. */
 import type { Saturation } from '../judge/saturation.ts';
 import type { Miss } from '../judge/trial.ts';
-import { clauseOf, countOf, formatNumber, type Evidence, type Headroom, type Run } from '../results/run/index.ts';
+import { clauseOf, formatNumber, type Evidence, type Headroom, type Run } from '../results/run/index.ts';
 import { rowText } from './disk-checks.ts';
 
 export function missText({ reason, limit }: Miss): string {
@@ -10,13 +10,14 @@ export function missText({ reason, limit }: Miss): string {
 }
 
 const LIMITS: Readonly<Partial<Record<string, string>>> = {
-  none: 'no higher rate was tried',
-  generator: 'the load generator could not send more',
-  machine: 'this machine could not test more',
-  disk: 'then the disk is the limit',
-  cpu: 'then the CPU is the limit',
-  network: 'then the network is the limit',
-  etcd: 'then etcd itself is the limit',
+  none: 'No higher rate was tried.',
+  generator: 'The load generator could not send more.',
+  machine: 'This host could not test a higher rate.',
+  inconclusive: 'The next higher rate was inconclusive.',
+  disk: 'The disk limits it.',
+  cpu: 'The CPU limits it.',
+  network: 'The network limits it.',
+  etcd: 'etcd itself limits it.',
 };
 
 /** Rounded down to two digits, so that the target still carries it. */
@@ -25,25 +26,24 @@ function roundedDown(value: number): number {
   return step * Math.floor(value / step + 1e-9);
 }
 
-/** `at least 6 times this load` */
+/** `at least 6× the request rate`. The search scales no objects, so the factor is not one of nodes or jobs. */
 export function headroomText({ factor, isLowerBound }: Pick<Headroom, 'factor' | 'isLowerBound'>): string {
   if (factor === 0) return 'none of the rates that were tried';
   const bound = isLowerBound ? 'at least ' : factor < 1 ? 'only ' : '';
-  const times = roundedDown(factor);
-  return times === 1 ? `${bound || 'just '}this load` : `${bound}${formatNumber(times)} times this load`;
+  return `${bound}${formatNumber(roundedDown(factor))}× the request rate`;
 }
 
 /** Undefined unless the run searched for its highest rate. */
-export function headroomSentence({ knee, facts, cluster, profile }: Run): string | undefined {
+export function headroomSentence({ knee, target }: Run): string | undefined {
   if (knee?.headroom === undefined) return undefined;
-  const { factor, limit } = knee.headroom;
-  const carries = `It carries ${headroomText(knee.headroom)}`;
-  if (factor === 0) return knee.headroom.isLowerBound ? 'This machine could not test any rate.' : `${carries}.`;
-  const jobs = facts?.objects?.jobs?.atOnce;
-  const nodes = profile.name === 'steady-state' ? cluster?.nodes : undefined;
-  const count = Math.floor(roundedDown(roundedDown(factor) * (jobs ?? nodes ?? 0)));
-  const size = count > 0 ? `, about ${countOf(count, jobs ? 'job' : 'node')}` : '';
-  return `${carries}${size}; ${LIMITS[limit] ?? 'then it misses a limit'}.`;
+  const { factor, limit, isLowerBound } = knee.headroom;
+  if (factor === 0) {
+    return isLowerBound
+      ? 'The headroom is unknown, because no trial was conclusive.'
+      : `No rate that was tried met ${knee.slo}.`;
+  }
+  const condition = (target.fill ?? target.snapshot) ? ' between compactions' : '';
+  return `The target sustains ${headroomText(knee.headroom)}${condition}. ${LIMITS[limit] ?? 'A higher rate misses a threshold.'}`;
 }
 
 const DELAYS = {

@@ -50,7 +50,8 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
     if (name !== undefined && declared.has(name)) {
       names.set(path.join('.'), name);
       used.add(name);
-      return valueOf(defaultOf(declared.get(name), set), Object.hasOwn(set, name) ? set[name] : undefined);
+      const usual = defaultOf(declared.get(name), set);
+      return Object.hasOwn(set, name) ? typedValue(set[name]!, usual, path) : usual;
     }
     const within = [...declared.keys()].find((known) => text.includes(`$${known}`) || text.includes(`\${${known}}`));
     if (name !== undefined) {
@@ -93,11 +94,10 @@ function defaultOf(declaration: unknown, set: Readonly<Record<string, string>>):
   return special?.[1] ?? (isRecord(declaration) ? declaration['default'] : undefined);
 }
 
-/** Where the default is a rate in `/s`, a bare number is one too. A duration or a size needs its unit. */
-function valueOf(usual: unknown, typed: string | undefined): unknown {
-  if (typed === undefined) return usual;
-  const isBareRate = typeof usual === 'string' && usual.endsWith('/s') && /^[\d.,_ ]+k?$/i.test(typed);
-  return isBareRate ? `${typed.trim()}/s` : typed.trim();
+/** A bare number is per second if it stands for a `rate`, or replaces a default in `/s`. A duration or a size needs its unit. */
+function typedValue(typed: string, usual: unknown, path: Path): string {
+  const isRate = typeof usual === 'string' ? usual.endsWith('/s') : path.at(-1) === 'rate';
+  return isRate && /^[\d.,_ ]+k?$/i.test(typed) ? `${typed.trim()}/s` : typed.trim();
 }
 
 export function isRecord(value: unknown): value is Record<string, unknown> {

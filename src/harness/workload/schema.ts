@@ -92,7 +92,9 @@ const MeasuredSizeSchema = z
 /** A kind of object: where its keys are, how many there are, how large and how random its values are. */
 export const ObjectSchema = z.strictObject({
   /** The resource in the key: `pods` in /registry/pods/default/x. */
-  resource: z.string().regex(/^[a-z][a-z./-]*$/, 'a resource consists of lower-case letters, dots, slashes and dashes'),
+  resource: z
+    .string()
+    .regex(/^[a-z\d][a-z\d./-]*$/, 'a resource consists of lower-case letters, digits, dots, slashes and dashes'),
   /** 0: the keys contain no namespace. */
   namespaces: CountSchema.prefault(0),
   /** How many objects sources can choose from. Sources that create new objects number them from here. */

@@ -108,15 +108,22 @@ describe('a search', () => {
       { limit: 'machine', isLowerBound: true },
     ],
     ['a busy CPU', limited(busy(oneToHundredMs(alone)), 90), { limit: 'machine', isLowerBound: true }],
+    ['an empty trial', total({ scheduled: 0, completed: 0 })(alone), { limit: 'inconclusive', isLowerBound: true }],
+    [
+      'a member without metrics',
+      { ...alone, server: { ...alone.server, unseenMembers: ['m1'] } },
+      { limit: 'inconclusive', isLowerBound: true },
+    ],
   ])('is ended by %s', (_, run, miss) => {
     const found = whyMissed(runResult(run));
     expect(found && { limit: found.limit, isLowerBound: found.isLowerBound }).toEqual(miss);
   });
 
   it.each([
-    [byDisk(6.39), 'It carries 6.3 times this load, about 1,200 jobs; then the disk is the limit.'],
-    [byGenerator, 'It carries at least 6.3 times this load, about 1,200 jobs; the load generator could not send more.'],
-    [byDisk(0.25), 'It carries only 0.25 times this load, about 50 jobs; then the disk is the limit.'],
+    [byDisk(6.39), 'The target sustains 6.3× the request rate. The disk limits it.'],
+    [byGenerator, 'The target sustains at least 6.3× the request rate. The load generator could not send more.'],
+    [byDisk(0.25), 'The target sustains only 0.25× the request rate. The disk limits it.'],
+    [{ ...byGenerator, factor: 0 }, 'The headroom is unknown, because no trial was conclusive.'],
   ])('opens with its answer for %j', async (headroom, text) => {
     const objects = { kinds: [], burstFactor: 1, jobs: { atOnce: 200, parts: [] } };
     expect(await shown({ ...searched(headroom), facts: { objects } })).toContain(`PASS ${text}`);
@@ -130,7 +137,7 @@ describe('a search', () => {
   it('that the generator ended sets no limit in a plan', async () => {
     const planned = await planOf({ ...byGenerator, factor: 1.2 });
     expect([planned.verdict, planned.carries.limit === 'load']).toEqual(['pass', false]);
-    expect(await render(planned, 'text')).toMatch(/at least 1.2 times this load/);
+    expect(await render(planned, 'text')).toMatch(/at least 1.2× the request rate/);
   });
 });
 

@@ -48,6 +48,29 @@ describe('findKnee', () => {
     expect(knee.maxRatePerS).toBeLessThan(45);
   });
 
+  it('is not decided by one wrong trial, wherever it comes', async () => {
+    const truth = server(2_020);
+    for (let wrong = 1; wrong <= 12; wrong++) {
+      let count = 0;
+      const trial = async (scale: number): Promise<Trial> => {
+        const real = await truth(scale);
+        return ++count === wrong ? server(real.miss ? 1e9 : 0)(scale) : real;
+      };
+      const { headroom } = await findKnee({ slo: parseSlo('p99<50ms'), seed: 1, trial });
+      expect([wrong, headroom!.factor > 18 && headroom!.factor <= 20]).toEqual([wrong, true]);
+    }
+  });
+
+  it('stops at an empty trial, and reports why the measured ones missed', async () => {
+    const reason = { metric: 'total.scheduled', verdict: 'inconclusive', text: 'Nothing was measured.' } as const;
+    const miss = { reason, limit: 'inconclusive', isLowerBound: true, isUnmeasured: true };
+    const trial = (scale: number): Promise<Trial> =>
+      scale < 0.2 ? Promise.resolve({ ratePerS: 0, total: emptyOperationStats(), miss }) : server(0)(scale);
+    const knee = await findKnee({ slo: parseSlo('p99<50ms'), seed: 1, trial });
+    expect(knee).toMatchObject({ maxRatePerS: null, headroom: { factor: 0, limit: 'disk', isLowerBound: false } });
+    expect(knee.points.map(({ held }) => held)).toEqual([false, false, false, false]);
+  });
+
   it('reports no rate if every trial fails', async () => {
     const knee = await findKnee({ slo: parseSlo('p99<1ms'), seed: 1, trial: server(0) });
     expect(knee).toMatchObject({ maxRatePerS: null, intervalPerS: null });
@@ -57,8 +80,8 @@ describe('findKnee', () => {
     const progress: (number | undefined)[] = [];
     const onTrial = ({ nextPerS }: { nextPerS: number | undefined }): void => void progress.push(nextPerS);
     const knee = await findKnee({ slo: parseSlo('p99<50ms'), seed: 1, trial: server(1e9), onTrial });
-    expect(progress).toHaveLength(knee.points.length);
-    expect(progress.findIndex((nextPerS) => nextPerS === undefined)).toBe(knee.points.length - 1);
+    // The highest rate is repeated.
+    expect(progress.indexOf(undefined)).toBe(knee.points.length);
     expect(knee).toMatchObject({
       maxRatePerS: knee.points.at(-1)!.ratePerS,
       intervalPerS: null,
@@ -68,23 +91,22 @@ describe('findKnee', () => {
 });
 
 describe('the progress of the search', () => {
-  it('tells each trial, the next rate and the most that is left', async () => {
+  it('tells each trial, the next rate and the time left', async () => {
     const lines: string[] = [];
     let left = Infinity;
     const onTrial = (progress: Parameters<typeof trialText>[0]): void => {
       lines.push(trialText(progress, 12, 20));
-      // The estimate is an upper bound, so it must fall with every trial.
-      if (progress.mostLeft !== undefined) expect(progress.mostLeft).toBeLessThan(left);
-      left = progress.mostLeft ?? left;
+      if (progress.trialsLeft !== undefined) expect(progress.trialsLeft).toBeLessThan(left);
+      left = progress.trialsLeft ?? left;
     };
     const knee = await findKnee({ slo: parseSlo('p99<50ms'), seed: 1, trial: server(1_500), onTrial });
-    expect(lines).toHaveLength(knee.points.length);
-    expect(lines[0]).toBe('trial 1: 100/s, p99 714 µs, held; next 200/s');
+    expect(lines).toHaveLength(knee.points.length + 2);
+    expect(lines[0]).toBe('trial 1: 100/s, p99 714 µs, met the SLO; next 200/s');
     expect(lines[4]).toBe(
-      'trial 5: 1,600/s, p99 60 s, not held: p99 must be below 50 ms; next 1,131/s; at most 68 s left',
+      'trial 5: 1,600/s, p99 60 s, did not meet the SLO: p99 must be below 50 ms; next 1,131/s; about 92 s left',
     );
     // The run of the whole profile takes as long as a trial, and 20 s more.
-    expect(lines.at(-1)).toMatch(/; next the whole profile; at most 32 s left$/);
+    expect(lines.at(-1)).toMatch(/; next the whole profile; about 32 s left$/);
     expect(left).toBe(0);
   });
 });

@@ -39,6 +39,7 @@ import { ifKnown, joined, machineText, orDash, percentiles, reasonList, runAgain
 import { budgetOf } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
+import { latencyCells } from './run-answer.ts';
 import { adviceOf, settingsInShort, settingsSection } from './settings.ts';
 import { snapshotTable } from './snapshot.ts';
 
@@ -58,7 +59,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
   const actions = actionsFor(notYetSaid(findings, result.verdict, probe));
   if (summary) {
     const titles = actions.map(({ title = '' }): Item => ({ mark: 'warning', text: title }));
-    return answer({
+    const summed = answer({
       ...head,
       settings: flat(settingsInShort(advice)),
       notes: [
@@ -73,6 +74,8 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
           : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
       ],
     });
+    const rows = runs.map((run) => [run.profile.name, ...latencyCells(run)]);
+    return [summed, section('Request latency', table({ columns: ['Workload', 'p50', 'p95', 'p99', 'Max'], rows }))];
   }
   const place = joined([machine, probe?.path, probe?.volume.device, probe?.volume.filesystem]);
   const rows = runs.map((run, i) => [

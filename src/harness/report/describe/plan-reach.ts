@@ -84,15 +84,17 @@ export function notIncludedText({ leftOut, jobs, jobsFit, managed, order }: Plan
 /** Only a run shows that etcd stands a load. The other limits are computed. */
 export function carriesText(plan: Plan): string | undefined {
   const { nodes, pods, limit, nodesInQuota } = plan.carries;
-  if (!hasOwnNodes(plan) && limit !== 'load') return undefined;
-  if (nodes.value === 0 || (limit !== 'load' && chosenIn(plan)?.verdict !== 'pass')) return undefined;
+  if (limit === 'load') {
+    const { headroom } = plan.order;
+    return headroom && `The first limit is the measured one: the run sustained ${headroomText(headroom)}.`;
+  }
+  if (!hasOwnNodes(plan) || nodes.value === 0 || chosenIn(plan)?.verdict !== 'pass') return undefined;
   const { order, quotaBytes } = plannedSize(plan);
   const round = (value: number): string => formatCount(roughly(value));
   const [low, high] = [round(nodes.low), round(nodes.high)];
   const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods of this kind${low === high ? '' : ` (${low} to ${high} nodes)`}`;
   const resource = { sizeBytes: 'size', iops: 'IOPS', mibPerS: 'throughput' }[order.volumeLimit?.resource ?? 'iops'];
   const first = {
-    load: 'with more, this disk and cluster miss a limit of the run',
     disk: `the ${resource} of this volume`,
     database: 'etcd’s largest quota',
     kubernetes: 'what Kubernetes supports',
@@ -102,12 +104,5 @@ export function carriesText(plan: Plan): string | undefined {
     Math.max(order.sizing.quotaBytes, quotaBytes.value) < DEFAULT_THRESHOLDS.quotaMax.value &&
     `The ${formatBytes(order.sizing.quotaBytes)} quota supports about ${round(nodesInQuota)} nodes.`;
   const lead = quota ? 'With a larger quota and room for it on the volume, the' : 'The';
-  return joined(
-    [
-      quota,
-      `${lead} first limit is at ${size}: ${first}.`,
-      limit !== 'load' && 'This limit is estimated, not measured.',
-    ],
-    ' ',
-  );
+  return joined([quota, `${lead} first limit is at ${size}: ${first}.`, 'This limit is estimated, not measured.'], ' ');
 }

@@ -14,7 +14,7 @@ import {
 } from '../../results/run/index.ts';
 import type { Reason, Run, RunCause } from '../../results/run/index.ts';
 import { type CheckRow, type Item, MARKS } from '../blocks.ts';
-import { joined, shareOf, shareOfCheck } from './parts.ts';
+import { ifKnown, joined, shareOf, shareOfCheck } from './parts.ts';
 
 const MODEL_TRUST = {
   measured: 'a probe',
@@ -138,4 +138,10 @@ function responseText(run: Run): string {
 
 export function responseLimitMs({ profile }: Run): number | undefined {
   return profile.thresholds?.find(({ metric }) => metric === 'total.responseMs.p99')?.value;
+}
+
+/** The p50, p95, p99 and maximum of all requests. */
+export function latencyCells(run: Run): [string, string, string, string] {
+  const cell = (name: string): string => ifKnown(figureAt(run, RESPONSE_METRIC + name), formatMs) ?? '–';
+  return [cell('p50'), cell('p95'), cell('p99'), cell('max')];
 }

@@ -35,9 +35,9 @@ import { timeSpentChart } from '../charts/time-spent.ts';
 import type { ReportOptions } from '../options.ts';
 import { findingCard, remarks } from './advice.ts';
 import { coverageText, leftOutText, paceText } from './pace.ts';
-import { ifKnown, joined, machineText, orDash, runAgain, speedText } from './parts.ts';
+import { ifKnown, joined, machineText, runAgain, speedText } from './parts.ts';
 import { budgetOf } from './probe-answer.ts';
-import { conditionsText, isExplained, limitRows, runHeadline } from './run-answer.ts';
+import { conditionsText, isExplained, latencyCells, limitRows, runHeadline } from './run-answer.ts';
 import { mainCharts, runEvidence } from './run-evidence.ts';
 import { adviceOf, settingChanges, settingsSection, sizingWarnings } from './settings.ts';
 
@@ -116,7 +116,7 @@ function mostImportant(checks: readonly CheckRow[]): readonly CheckRow[] {
   return [...all.slice(0, MOST_ROWS - 1), { mark, name: countOf(rest.length, 'more limit'), value: '', limit: '' }];
 }
 
-/** What no check shows. */
+/** The latency distribution, and what no check shows. */
 function figuresOf(run: Run): Figure[] {
   const isChecked = (metric: string): boolean => run.reasons?.some((one) => one.metric === metric) ?? false;
   const figures: Figure[] = [];
@@ -126,11 +126,9 @@ function figuresOf(run: Run): Figure[] {
     figures.push({ label: 'fdatasync p99', value: formatMs(disk.walFsyncMs.p99), note: budget, verdict: disk.verdict });
   }
   if (run.total.scheduled > 0) {
-    const { responseMs, scheduled, completed, ratePerS } = run.total;
-    if (!isChecked('total.responseMs.p99')) {
-      const note = `median ${orDash(responseMs, 'p50')}`;
-      figures.push({ label: 'Response p99', value: orDash(responseMs, 'p99'), note });
-    }
+    const { scheduled, completed, ratePerS } = run.total;
+    const [p50, p95, p99, max] = latencyCells(run);
+    figures.push({ label: 'Latency p50', value: p50, note: `p95 ${p95}, p99 ${p99}, max ${max}` });
     const share = formatShare(completed / scheduled);
     const requested = run.schedule?.plannedPerS ?? run.profile.ratePerS;
     if (!isChecked('total.ratePerS'))

@@ -318,7 +318,7 @@ export const KneeSchema = storedObject({
     factor: z.number().nonnegative(),
     /** The lowest that did not. */
     missedFactor: z.number().positive().optional(),
-    /** Why that missed: the `cause` of a run, or `machine` for the machine of the test. `none` if every rate held. */
+    /** Why that missed: the `cause` of a run, `machine` for the machine of the test, or `inconclusive`. `none` if every rate held. */
     limit: z.string(),
     /** The generator or the machine of the test ended the search, so the target may carry more. */
     isLowerBound: z.boolean(),

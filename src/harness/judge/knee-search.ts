@@ -1,0 +1,61 @@
+/**
+ * Chooses the trials of the headroom search. It doubles the rate until a trial misses the SLO, and then bisects. The two rates at the
+ * boundary are repeated, and a third trial breaks a tie, so that one hiccup cannot decide the result.
+ */
+import type { Miss } from './trial.ts';
+
+/** The search ends when the passing and the failing rate differ by less than this share. */
+const PRECISION = 0.1;
+/** Assumed: enough for a headroom of 1,000 or 0.001 times. */
+const MAX_RATES = 14;
+/** Without a tie. */
+export const MAX_TRIALS = MAX_RATES + 2;
+
+export interface Outcome {
+  /** The factor on the profile's rates. */
+  readonly scale: number;
+  readonly miss: Miss | undefined;
+}
+
+export interface Search<Trial extends Outcome> {
+  /** The last trial of each rate, in ascending order. It always has the outcome of the majority. */
+  readonly trials: readonly Trial[];
+  /** The fastest trial that met the SLO, below `missed`. */
+  readonly met: Trial | undefined;
+  /** The slowest trial that did not. */
+  readonly missed: Trial | undefined;
+  /** Undefined if the search has ended. */
+  readonly nextScale: number | undefined;
+  /** Unless a repeat disagrees. Undefined until the rate is bracketed. */
+  readonly trialsLeft: number | undefined;
+}
+
+/** `history` has all trials so far, oldest first. */
+export function searchState<Trial extends Outcome>(history: readonly Trial[]): Search<Trial> {
+  const trials = [...new Map(history.map((trial) => [trial.scale, trial])).values()].sort((a, b) => a.scale - b.scale);
+  const missed = trials.find(({ miss }) => miss !== undefined);
+  const met = trials.findLast(({ scale }) => scale < (missed?.scale ?? Infinity));
+  const agreeing = (last: Trial): number =>
+    history.filter(({ scale, miss }) => scale === last.scale && !miss === !last.miss).length;
+  const hasTie = (last: Trial): boolean =>
+    agreeing(last) === 1 && history.filter(({ scale }) => scale === last.scale).length > 1;
+  const unconfirmed = [missed, met].filter((one): one is Trial => one !== undefined && agreeing(one) < 2);
+  const tied = trials.find(hasTie);
+  const newRates = Math.min(MAX_RATES - trials.length, ratesNeeded(met, missed));
+  const nextScale = tied?.scale ?? (newRates > 0 ? scaleBetween(met, missed) : unconfirmed[0]?.scale);
+  const left = newRates > 0 ? newRates + 2 : unconfirmed.length;
+  const isBracketed = (met !== undefined && missed !== undefined) || newRates === 0;
+  return { trials, met, missed, nextScale, trialsLeft: isBracketed ? Math.max(left, tied ? 1 : 0) : undefined };
+}
+
+/** Each bisection halves the gap on a logarithmic scale. */
+function ratesNeeded(met: Outcome | undefined, missed: Outcome | undefined): number {
+  if (missed === undefined) return Infinity;
+  if (met === undefined) return missed.miss?.isUnmeasured ? 0 : Infinity;
+  return Math.max(0, Math.ceil(Math.log2(Math.log(missed.scale / met.scale) / -Math.log(1 - PRECISION))));
+}
+
+function scaleBetween(met: Outcome | undefined, missed: Outcome | undefined): number {
+  if (missed === undefined) return met === undefined ? 1 : 2 * met.scale;
+  return met === undefined ? missed.scale / 2 : Math.sqrt(met.scale * missed.scale);
+}
