@@ -38,8 +38,9 @@ export class LiveWindow {
     this.unreported.push(record);
   }
 
-  /** Reports the seconds that end at `elapsedS`. A second without a record had no responses, so a stall shows as a falling rate. */
-  report(elapsedS: number): Progress {
+  /** Reports the last whole seconds before `atS`. A second without a record had no responses, so a stall shows as a falling rate. */
+  report(atS: number): Progress {
+    const elapsedS = Math.floor(atS);
     this.recent = this.recent.filter(({ second }) => second >= elapsedS - WINDOW_S);
     const window = this.recent.filter(({ second }) => second < elapsedS);
     const latency = window.reduce((histogram, { response }) => addCounts(histogram, response), newHistogram());
@@ -54,19 +55,19 @@ export class LiveWindow {
         errors: sum(window, ({ errors }) => errors),
       }),
       ...(latency.totalCount > 0 && { p50Ms: percentileMs(50), p99Ms: percentileMs(99) }),
-      requests: this.takeRequests(elapsedS),
+      requests: this.takeRequests(Math.min(atS, this.durationS)),
     };
   }
 
-  private takeRequests(elapsedS: number): RequestCounts {
+  private takeRequests(untilS: number): RequestCounts {
     const records = this.unreported.splice(0);
-    const ofClosedLoops = closedLoopRequests(this.profile, this.reportedS, Math.min(elapsedS, this.durationS));
-    this.reportedS = Math.min(elapsedS, this.durationS);
+    const ofClosedLoops = closedLoopRequests(this.profile, this.reportedS, untilS);
+    this.reportedS = untilS;
     return {
       planned: ofClosedLoops === undefined ? undefined : ofClosedLoops + sum(records, ({ due = 0 }) => due),
       completed: sum(records.flatMap(({ completed }) => Object.values(completed))),
       errors: sum(records, ({ errors }) => errors),
-      latencies: records.filter(({ second }) => 1_000 * second >= this.profile.warmup).map(({ response }) => response),
+      latencies: records.map(({ measuredResponse, response }) => measuredResponse ?? response),
     };
   }
 }

@@ -232,7 +232,7 @@ class ProfileRun {
       const running = generators.run(startMs);
       if (signal?.aborted === true) onAbort();
       await Promise.all([running, actions.done]);
-      this.reportProgress(Math.max(0, Math.round((clock.nowMs() - startMs) / 1_000)));
+      this.reportProgress(Math.max(0, clock.nowMs() - startMs) / 1_000);
     } catch (error) {
       throw error instanceof OperationError ? error : new OperationError(errorMessage(error));
     } finally {

@@ -65,9 +65,10 @@ it.each(pages.map((page) => relative(ROOT, page)))('has only links that resolve 
 });
 
 it('shows a profile that is valid, and a source of each model that can be added to it', () => {
-  const [mine, more] = [...textOf(join(ROOT, 'docs/profiles.md')).matchAll(/```yaml\n([^]*?)```/g)].map(
+  const [app, mine, more] = [...textOf(join(ROOT, 'docs/profiles.md')).matchAll(/```yaml\n([^]*?)```/g)].map(
     ([, yaml]) => parse(yaml!) as { objects: object; sources: { model: string }[] },
   );
+  expect(composeProfile(parseProfile(app, 'app.yaml'), () => undefined).sources).toHaveLength(1);
   const models = [...mine!.sources, ...more!.sources].map(({ model }) => model);
   expect(models.toSorted()).toEqual(MODELS.map(({ name }) => name).toSorted());
   for (const source of more!.sources) {

@@ -105,6 +105,7 @@ describeWithPeers(['prometheus'], 'a real Prometheus', () => {
     const requests = total.completed + warmup!.total.completed;
     await expect.poll(() => query(last('etcdmark_requests_completed_total'))).toEqual([requests]);
     expect((await query(last('etcdmark_requests_planned_total')))[0]).toBeCloseTo(requests, -1);
+    expect(await query(last('etcdmark_request_duration_seconds_count'))).toEqual([total.completed]);
     const [p99S] = await query(`histogram_quantile(0.99, ${last('etcdmark_request_duration_seconds_bucket')})`);
     // No bucket is wider than this factor.
     expect(Math.abs(Math.log((1_000 * p99S!) / total.responseMs.p99!))).toBeLessThan(Math.log(5 / 3));

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { realClock } from '../../../src/common/platform/clock.ts';
 import { releasedEtcd } from '../../../src/harness/cluster/release.ts';
+import { runCli } from '../../support/cli.ts';
 
 const NAMES = ['amd64', 'arm64', 'ppc64le', 's390x'].map((processor) => `etcd-v9.9.9-linux-${processor}`);
 const work = mkdtempSync(join(tmpdir(), 'etcdmark-release-'));
@@ -57,6 +58,14 @@ describe('a released etcd', () => {
     expect(await get('9.9.9', downloads)).toBe(binary);
     expect(downloads).toHaveLength(2);
     expect(readdirSync(join(work, 'kept'))).toEqual(['9.9.9']);
+  });
+
+  it.each(['run', 'assess'])('is what %s --etcd VERSION starts', async (command) => {
+    const [cache, releases] = [join(work, command), `http://127.0.0.1:${(server.address() as AddressInfo).port}`];
+    const flags = ['--profile', 'event-flood', '--etcd', 'v9.9.9', '--releases', releases, '--output', cache];
+    const { stderr } = await runCli([command, ...flags], { env: { XDG_CACHE_HOME: cache } });
+    // The downloaded file is only a script, so the check of its version rejects it.
+    expect(stderr).toContain(join(cache, 'etcdmark/etcd/9.9.9/etcd'));
   });
 
   it('comes from a mirror with a password, which no output has', async () => {

@@ -98,7 +98,11 @@ describe('the live figures', () => {
 
 it('live metrics count each request once, and leave the warm-up out of the histogram', () => {
   const [live, metrics] = [windowFor(), new LiveMetrics()];
-  for (const record of [second(0, 7, 500), second(1, 90, 1, { errors: 3 }), second(2, 10, 12)]) {
+  for (const record of [
+    second(0, 7, 500, { measuredResponse: new Uint32Array() }),
+    second(1, 90, 1, { errors: 3 }),
+    second(2, 10, 12),
+  ]) {
     live.add(record);
     metrics.addRequests('a "b"', live.report(record.second + 1).requests, { walFsyncP99Ms: 4 });
   }

@@ -131,10 +131,11 @@ class LoadTask {
   /** Resolves when all operations are done. */
   async run(startMs: number, onSecond: (record: SecondRecord) => void): Promise<void> {
     const { profile, mostInFlight = Infinity } = this.config;
-    this.recorder = new Recorder(startMs, phaseEndsMs(profile), (record) => {
+    const onRecord = (record: SecondRecord): void => {
       this.context.ledger.forgetExpired(clock.nowMs());
       onSecond(record);
-    });
+    };
+    this.recorder = new Recorder(startMs, phaseEndsMs(profile), onRecord, profile.warmup > 0);
     this.cpuBefore = process.cpuUsage();
     this.driver = new Driver({
       clock,

@@ -29,6 +29,8 @@ export interface SecondRecord {
   skipped: number;
   /** Requests of open loops that were sent or skipped. Generators up to 1.2.0 do not report it. */
   due?: number;
+  /** `response` without the requests of the warm-up. Set only if this second had any. */
+  measuredResponse?: SparseCounts;
   response: SparseCounts;
   service: SparseCounts;
 }
@@ -61,6 +63,9 @@ export class Recorder {
   private secondDue = 0;
   private readonly secondResponse = newCounts();
   private readonly secondService = newCounts();
+  /** The responses of this second to requests of the warm-up, if it had any. */
+  private secondWarmup: Counts | undefined;
+  private readonly warmupPhase: number;
   private secondTouched = false;
   /** For each second, the requests that were due in it if every answer had come at once. */
   readonly plannedBySecond: number[] = [];
@@ -70,7 +75,13 @@ export class Recorder {
   readonly errorTexts: Record<string, string> = {};
 
   /** `phaseEndsMs`: when each phase ends, counted from `startMs`. A warm-up is the first phase. */
-  constructor(startMs: number, phaseEndsMs: readonly number[], onSecond: (record: SecondRecord) => void) {
+  constructor(
+    startMs: number,
+    phaseEndsMs: readonly number[],
+    onSecond: (record: SecondRecord) => void,
+    hasWarmup = false,
+  ) {
+    this.warmupPhase = hasWarmup ? 0 : -1;
     this.startMs = startMs;
     this.secondEndsMs = startMs + 1_000;
     this.phaseEndsMs = phaseEndsMs;
@@ -91,6 +102,7 @@ export class Recorder {
     this.turnTo(answeredMs);
     this.secondResponse[response]!++;
     this.secondService[service]!++;
+    if (slot.phase === this.warmupPhase) (this.secondWarmup ??= newCounts())[response]!++;
     ofClass.secondCompleted++;
     this.secondTouched = true;
   }
@@ -167,6 +179,8 @@ export class Recorder {
       if (ofClass.secondCompleted > 0) completed[ofClass.name] = ofClass.secondCompleted;
       ofClass.secondCompleted = 0;
     }
+    const warmup = this.secondWarmup;
+    this.secondWarmup = undefined;
     this.onSecond({
       second: this.second,
       completed,
@@ -174,6 +188,7 @@ export class Recorder {
       skipped: this.secondSkipped,
       due: this.secondDue,
       response: sparse(this.secondResponse),
+      ...(warmup && { measuredResponse: sparse(this.secondResponse.map((count, i) => count - warmup[i]!)) }),
       service: sparse(this.secondService),
     });
     this.secondErrors = 0;
