@@ -3,8 +3,8 @@ import { Bench } from 'tinybench';
 import { OperationError } from '../../common/base/errors.ts';
 import type { SuiteTimes } from '../results/run/index.ts';
 
-/** Half a second in all. */
-const TIMES_MS = { warmupTime: 100, time: 400 };
+/** A quarter of a second in all, which is hundreds of rounds. */
+const TIMES_MS = { warmupTime: 100, time: 150 };
 /** 16 MiB: more than the cache of one core, as the heap of an etcd is. */
 const TABLE_WORDS = 2 ** 22;
 /** Few enough that most rounds fit in one time slice, so that other processes raise the mean but not the median. */

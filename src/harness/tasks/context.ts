@@ -15,7 +15,7 @@ export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version'
   /** Results that a program has passed in place of files, by the names that stand for them in the options. */
   readonly results?: ReadonlyMap<string, Result>;
   readonly clock: Clock;
-  /** In place of the CPU suite, which takes half a second. */
+  /** In place of the CPU suite, which takes a quarter of a second. */
   readonly timeCpu?: () => SuiteTimes;
   /** Shortens the warm-up of started members, for tests that judge no speed. */
   readonly warmUpS?: number;
