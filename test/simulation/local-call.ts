@@ -175,6 +175,10 @@ export class LocalStream<M extends StreamName> extends LocalCall implements Stre
     return this.bufferedBytes === 0;
   }
 
+  sendInParts(_sizeBytes: number, parts: readonly OutgoingPart[]): boolean {
+    return this.send(Buffer.concat(parts.map(({ bytes }) => bytes)));
+  }
+
   sendWith(sizeBytes: number, write: MessageWriter): boolean {
     const bytes = Buffer.alloc(sizeBytes);
     write(bytes, 0);

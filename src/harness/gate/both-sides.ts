@@ -116,9 +116,20 @@ export class BothSides {
     loads: SliceLoads,
     profile: Profile,
     seed: number,
+    streamsLists = false,
   ): Promise<(startMs: number, observer?: Observer) => Promise<Slice>> {
-    const send = await this.blame(side, () => this.of(side).prepare(loads, profile, seed, this.options.signal));
+    const send = await this.blame(side, () =>
+      this.of(side).prepare(loads, profile, seed, this.options.signal, streamsLists),
+    );
     return (startMs, observer) => this.blame(side, () => send(startMs, observer));
+  }
+
+  async supportRangeStream(): Promise<boolean> {
+    const { clock } = this.options;
+    const { baseline, candidate } = await this.each((side) =>
+      this.blame(side, () => this.of(side).supportsRangeStream(clock)),
+    );
+    return baseline && candidate;
   }
 
   /** Counts the faults of a slice, and throws SideFailure if its figures are useless. If it `isKept`, failed requests only count. */

@@ -109,6 +109,10 @@ function tailOf(slice: Slice, other: Slice, kind: string): Figure {
   return slowShare(slice.operations[kind]?.serviceMs.sorted, other.operations[kind]?.serviceMs.sorted);
 }
 
+export function streamedListFigures(slice: Slice): Figures<keyof typeof METRICS> {
+  return { streamedListP50Ms: p50(slice, 'list pods') };
+}
+
 export function writeCosts(slice: Slice): Record<string, Figure> {
   return { cpuMsPerWrite: per(slice.use.cpuMs, slice.total.completed), ...heapFigures(slice, 'Write') };
 }

@@ -25,6 +25,8 @@ export class PairMeter {
   /** One for each side. They change sides at random, so that a difference between the sides cannot come from the generators. */
   private readonly loads: readonly [SliceLoads, SliceLoads];
   private readonly sides: BothSides;
+  /** Whether both sides support RangeStream. Undefined until a scenario needs to know. */
+  private canStream: boolean | undefined;
   private readonly onAbort = (): void => [...this.loads, this.sides].forEach((one) => one.interrupt());
 
   constructor(options: PairOptions, log: SideLog) {
@@ -68,6 +70,7 @@ export class PairMeter {
       const folder = sides.sharedFolder();
       if (folder !== undefined) diskMs ??= await syncMs(clock, folder);
       for (const scenario of group) {
+        if (scenario.streaming === 'required' && !(await this.streamsLists(scenario))) continue;
         const slices = await this.measureSlices(scenario, order, loads, seed);
         sides.checkSyncs(slices, scenario.profile);
         for (const side of order) {
@@ -99,7 +102,7 @@ export class PairMeter {
     for (const side of SIDES) sides.of(side).target.data?.addFlags([PROFILER_FLAG]);
     await sides.each((side) => this.restart(side, { isOnEmpty: scenario.isOnEmpty ?? false }));
     const observe = await sides.each((side) => observerOf(sides.of(side), side));
-    return this.measureSlices({ profile: scenario.profile }, SIDES, this.loads, 0, (side, startMs) =>
+    return this.measureSlices({ ...scenario, launcher: undefined }, SIDES, this.loads, 0, (side, startMs) =>
       observe[side](startMs),
     );
   }
@@ -126,8 +129,13 @@ export class PairMeter {
     }
   }
 
+  /** Both sides must get the same requests, so lists are streamed only if both support it. */
+  private async streamsLists({ streaming }: Scenario): Promise<boolean> {
+    return streaming !== undefined && (this.canStream ??= await this.sides.supportRangeStream());
+  }
+
   private async measureSlices(
-    { profile, launcher }: Pick<Scenario, 'profile' | 'launcher'>,
+    scenario: Scenario,
     order: readonly Side[],
     loads: readonly SliceLoads[],
     seed: number,
@@ -135,9 +143,11 @@ export class PairMeter {
   ): Promise<Record<Side, Slice>> {
     const { sides } = this;
     const { clock, signal } = this.options;
+    const { profile, launcher } = scenario;
+    const streamsLists = await this.streamsLists(scenario);
     const start = await sides.each((side) => {
       const own = takesTurns(profile) && launcher === undefined ? inTurns(profile, side === order[0]) : profile;
-      return sides.prepare(side, loads[SIDES.indexOf(side)]!, own, seed);
+      return sides.prepare(side, loads[SIDES.indexOf(side)]!, own, seed, streamsLists);
     });
     const send = async (side: Side, nowMs: number): Promise<Slice> => {
       const startMs = nowMs + SLICE_START_AFTER_MS;

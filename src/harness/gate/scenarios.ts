@@ -5,7 +5,14 @@ import type { TargetSpec } from '../cluster/index.ts';
 import { BUDGET_S, DEFAULT_BUDGET_S, roundsIn } from '../judge/gate/rounds.ts';
 import { compacts, hasLargePreload, loadProfile, mayWrite } from '../runner/index.ts';
 import type { Profile } from '../workload/index.ts';
-import { DEFAULT_FIGURES, figuresOfProfile, writeCosts, writeRate, type FiguresOf } from './figures.ts';
+import {
+  DEFAULT_FIGURES,
+  figuresOfProfile,
+  streamedListFigures,
+  writeCosts,
+  writeRate,
+  type FiguresOf,
+} from './figures.ts';
 import { condensed, LOADED_SHARE } from './turns.ts';
 
 export interface Scenario {
@@ -21,7 +28,12 @@ export interface Scenario {
   /** The sides start anew for it, for example to be pinned, or because it is judged by the most memory that they ever had. */
   readonly isOnFresh?: boolean;
   /** Starts both sides on the same CPU. They then get the load at the same time instead of in turns. */
-  readonly launcher?: readonly string[];
+  readonly launcher?: readonly string[] | undefined;
+  /**
+   * Lists use RangeStream if both sides support it. Otherwise they use Range (`preferred`), or the scenario is skipped (`required`).
+   * Without this field, lists always use Range.
+   */
+  readonly streaming?: 'preferred' | 'required';
 }
 
 /** The load under which both sides stay up. Its profile is that of one round. */
@@ -172,6 +184,12 @@ export function measuresDisk({ profile, launcher }: Scenario): boolean {
 
 /** Assumed: a tail needs a few hundred reads, where a few dozen give a median. */
 const TAIL_SOURCE = { name: 'reads', factor: 3 };
+const STREAMED_SOURCE = 'streamed-lists';
+const STREAMED: Partial<Scenario> = {
+  subject: 'streamed lists (if both sides support RangeStream)',
+  figuresOf: streamedListFigures,
+  streaming: 'required',
+};
 
 function bySource({ name, profile, figuresOf }: Scenario): Scenario[] {
   const longer = profile.phases.map((phase) => ({ ...phase, duration: TAIL_SOURCE.factor * phase.duration }));
@@ -180,6 +198,7 @@ function bySource({ name, profile, figuresOf }: Scenario): Scenario[] {
     subject: source.name.replace(/-(?=lists|reads)/, ' '),
     profile: { ...profile, sources: [source], ...(source.name === TAIL_SOURCE.name && { phases: longer }) },
     figuresOf,
+    ...(source.name === STREAMED_SOURCE && STREAMED),
   }));
 }
 
@@ -208,6 +227,7 @@ function scenariosOf({ profile: names, loads }: Wishes): Map<string, Scenario> {
       subject,
       profile: condensed(profile),
       figuresOf: figuresOfProfile(profile.name, isSameWork),
+      streaming: 'preferred',
     });
   }
   for (const [name, figuresOf] of DEFAULT_FIGURES) {

@@ -110,7 +110,7 @@ export function readsBetween(before: Requests | undefined, after: Requests | und
     return {
       name,
       getsPerS: perS('get'),
-      // Kubernetes 1.37 streams its lists from etcd 3.7. A paged list stands for that.
+      // Kubernetes 1.37 streams its lists from etcd 3.7. The model `list` does the same.
       listsPerS: perS('list', 'listStream'),
       listedObjectsPerS: counts.has(LISTED_OBJECTS) ? perS(LISTED_OBJECTS) : undefined,
       keyListsPerS: perS('listOnlyKeys'),

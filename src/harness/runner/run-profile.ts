@@ -176,7 +176,7 @@ class ProfileRun {
   private async prepare(): Promise<Generators> {
     const { options, control, profile, prefix } = this;
     const { target, seed, clock, client } = options;
-    const connect = await connectOptionsOf(target, control, client);
+    const connect = { ...(await connectOptionsOf(target, control, client)), streamsLists: true };
     const mayCompact = options.allowCompaction ?? target.kind !== 'endpoints';
     const { remote, workers = remote ? undefined : generatorsFor([profile]) } = options;
     this.generators = new Generators(clock, { workers, remote }, (record) => this.onSecond(record));

@@ -32,8 +32,9 @@ export class SliceLoads extends Generators {
     profile: Profile,
     planSeed: number,
     { prefix, preloaded }: SliceKeys,
+    streamsLists = false,
   ): Promise<void> {
-    const connect = await connectOptionsOf(target, control);
+    const connect = { ...(await connectOptionsOf(target, control)), streamsLists };
     await this.prepareLoad({ connect, profile, seed: KEY_SEED, planSeed, prefix }, preloaded);
     await this.openWatches(control, target.version);
   }

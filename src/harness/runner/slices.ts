@@ -16,6 +16,7 @@ import { leaderOf } from './actions.ts';
 import { fillDatabase } from './fill.ts';
 import { finalAudit } from './final-audit.ts';
 import type { Reports } from './generators.ts';
+import { supportsRangeStream } from './range-stream-support.ts';
 import { assertSafe, cleanUp, compactHistory, prefixOfRun } from './safety.ts';
 import { countersOf, METRICS_TIMEOUT_MS, useBetween, type ServerUse } from './slice-counters.ts';
 import type { SliceKeys, SliceLoads } from './slice-loads.ts';
@@ -201,13 +202,14 @@ export class SliceTarget {
     profile: Profile,
     seed: number,
     signal: AbortSignal,
+    streamsLists = false,
   ): Promise<(startMs: number, observer?: Observer) => Promise<Slice>> {
     const { target, control } = this;
     const keys = this.stored.get(profile.objects) ?? this.newKeys();
     // Nothing undoes the writes to a running cluster.
     const isUsedUp = target.data === undefined && mayWrite(profile) && this.stored.delete(profile.objects);
     const before = await this.attempt(loads, async () => {
-      await loads.prepare(target, control, profile, seed, keys);
+      await loads.prepare(target, control, profile, seed, keys, streamsLists);
       return countersOf(target, 'before the load');
     });
     return (startMs, observer) =>
@@ -268,6 +270,10 @@ export class SliceTarget {
       ? loads.flatMap((load) => load.violations)
       : (await finalAudit({ control: this.control, clock, ...reports, watches: undefined })).violations;
     return { violations: [...ofKeys, ...violations.filter((one) => !late.includes(one))], lateWatches: late };
+  }
+
+  supportsRangeStream(clock: Clock): Promise<boolean> {
+    return this.attempt(undefined, () => supportsRangeStream(this.target, this.control, this.prefix, clock));
   }
 
   timeWatchProgress(clock: Clock): Promise<number> {

@@ -154,6 +154,7 @@ function generatorStats(measured: Measured, elapsedS: number, total: Run['total'
   const because = saturation(lag, loopDelay, cpuShare, total.responseMs);
   const requests = sum(loads, (load) => load.requests);
   const cpuUs = sum(loads, (load) => load.cpuUs);
+  const listMethods = [...new Set(loads.flatMap((load) => load.listMethods ?? []))].sort();
   return {
     ceilingPerS: cpuUs === 0 ? null : (loads.length * requests) / (cpuUs / 1e6),
     cpuUsPerOp: requests === 0 ? null : cpuUs / requests,
@@ -162,6 +163,7 @@ function generatorStats(measured: Measured, elapsedS: number, total: Run['total'
     saturation: because,
     workers: loads.length,
     connections: CONNECT_DEFAULTS.connections * loads.length,
+    ...(listMethods.length > 0 && { listMethods }),
     scheduleLagMs: lag,
   };
 }

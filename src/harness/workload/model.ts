@@ -29,7 +29,14 @@ export interface Operation {
 }
 
 export type LoadRequest =
-  | { readonly method: 'range'; readonly request: MessageInput<'RangeRequest'> }
+  | {
+      readonly method: 'range';
+      readonly request: MessageInput<'RangeRequest'>;
+      /** Set by models: kube-apiserver 1.37 would stream this request. */
+      readonly isList?: boolean;
+      /** Set by the load client: the request goes to RangeStream. */
+      readonly isStreamed?: boolean;
+    }
   | { readonly method: 'txn'; readonly request: MessageInput<'TxnRequest'> }
   | { readonly method: 'put'; readonly request: MessageInput<'PutRequest'> }
   | { readonly method: 'compact'; readonly request: MessageInput<'CompactionRequest'> }

@@ -41,7 +41,7 @@ export function planOperations(profile: Profile, seed: number): OperationPlan {
     const starts = recordOf(source).starts?.(source);
     const arrivals =
       starts === undefined
-        ? arrivalStream(source.arrivals, levels, random.fork())
+        ? arrivalStream(source.arrivals, levels, random.fork(), firstGap(profile, source, levels))
         : ownStarts(starts, profile.warmup, durationMs);
     const draw = operationsOf(profile, source, index, random);
     if (source.arrivals.kind === 'closed') {
@@ -52,6 +52,23 @@ export function planOperations(profile: Profile, seed: number): OperationPlan {
     }
   });
   return { durationMs, levels: levelsOf(profile.warmup, profile.phases), next: () => earliest(open), closed };
+}
+
+/**
+ * The gap before the first constant arrival, as a share of the interval. Sources with `atLeastOnce` are spread evenly over the first
+ * interval after the warm-up, or over the measured time if that is shorter.
+ */
+function firstGap({ sources, warmup }: Profile, source: Source, levels: Levels): number {
+  if (!runsAtLeastOnce(source) || source.arrivals.kind !== 'constant') return EVENLY.first;
+  const peers = sources.filter(runsAtLeastOnce);
+  const position = (peers.indexOf(source) + 0.5) / peers.length;
+  const ratePerMs = source.arrivals.rate / 1_000;
+  const warmupLoad = warmup * levels.levelAt(0);
+  return warmupLoad * ratePerMs + position * Math.min(1, (levels.load - warmupLoad) * ratePerMs);
+}
+
+function runsAtLeastOnce(source: Source): boolean {
+  return source.model === 'list' && source.atLeastOnce === true;
 }
 
 /** How many operations an open-loop source has on average, without planning them. */
@@ -105,10 +122,15 @@ function operationsOf(profile: Profile, source: Source, index: number, random: R
 export type ArrivalStream = () => number | undefined;
 
 /** The arrivals of an open loop, or the times that the rate limit of a closed loop allows; undefined without a limit. */
-export function arrivalStream(arrivals: Arrivals, levels: Levels, random: Random): ArrivalStream | undefined {
+export function arrivalStream(
+  arrivals: Arrivals,
+  levels: Levels,
+  random: Random,
+  first = EVENLY.first,
+): ArrivalStream | undefined {
   switch (arrivals.kind) {
     case 'constant':
-      return paced(levels, arrivals.rate, EVENLY);
+      return paced(levels, arrivals.rate, { ...EVENLY, first });
     case 'poisson':
       return paced(levels, arrivals.rate, randomly(random));
     case 'bursts':

@@ -56,8 +56,12 @@ export const listModel = objectModel({
     page: CountSchema.default(500),
     /** Lists at a revision that is read before, as kube-apiserver does to compare its cache with etcd. */
     exact: z.boolean().default(false),
+    /** Moves the first list into the measured time, however short the run is. */
+    atLeastOnce: z.boolean().optional(),
     ...CONSISTENCY,
   },
+  check: ({ atLeastOnce, arrivals }) =>
+    atLeastOnce && arrivals.kind !== 'constant' ? 'atLeastOnce needs arrivals of the kind constant' : undefined,
   picks: () => NO_OBJECT,
   start: (source, { keyspace }) => {
     const space = keyspace.of(source.object);
@@ -114,7 +118,12 @@ export function getCall(name: string, key: ByteString): Call {
 /** One page from key `from`, with at most `limit` objects (0: all), at `revision` (0: the current one). */
 export function listCall(space: ObjectSpace, from: ByteString, limit: number, revision: number): Call {
   const rangeEnd = prefixEnd(space.resourcePrefix);
-  return { class: space.classes.list, method: 'range', request: { key: from, rangeEnd, limit, revision } };
+  return {
+    class: space.classes.list,
+    method: 'range',
+    request: { key: from, rangeEnd, limit, revision },
+    isList: true,
+  };
 }
 
 /** A Range of the resource's name, which is no key. kube-apiserver waits until its cache has the revision of the answer. */

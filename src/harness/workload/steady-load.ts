@@ -42,6 +42,8 @@ export function withSteadyLoad(profile: Profile, steady: Profile): Profile {
     .map((source): Source => ({
       ...source,
       ...('object' in source && { object: objectName(source.object) }),
+      // A forced cache check would dominate the short run of another profile.
+      ...(source.model === 'list' && { atLeastOnce: false }),
       name: freeName(source.name, namesOf(own)),
       pace: 'steady',
     }));

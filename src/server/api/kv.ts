@@ -1,10 +1,11 @@
-/** etcdserverpb.KV: Range, Put, DeleteRange, Txn and Compact. */
+/** etcdserverpb.KV: Range, RangeStream, Put, DeleteRange, Txn and Compact. */
 import {
   GrpcCode,
   METHODS,
   type ApiError,
   type DeleteRangeResponse,
   type PutResponse,
+  type RangeRequest,
 } from '../../common/api/index.ts';
 import {
   checkDeleteRangeRequest,
@@ -15,9 +16,10 @@ import {
   isSerializableTxn,
   type Applied,
 } from '../mvcc/index.ts';
-import type { UnaryCall } from '../../common/wire/grpc/call.ts';
+import type { Call, UnaryCall } from '../../common/wire/grpc/call.ts';
 import type { GrpcServer } from '../../common/wire/grpc/server.ts';
 import {
+  codecs,
   deleteRangeResponseSize,
   putResponseSize,
   writeDeleteRangeResponse,
@@ -28,8 +30,9 @@ import type { AlarmRaiser } from '../member/alarm-raiser.ts';
 import { checkTxn } from '../auth/permissions.ts';
 import type { CompactionDriver } from '../member/compaction.ts';
 import type { Member } from '../member/member.ts';
+import { checkRangeStreamRequest, RangeStream } from './range-stream.ts';
 import { LongResponses, RangeResponses, TxnResponses } from './read-responses.ts';
-import { respond, failCall, serveUnary, whenApplied } from './serving.ts';
+import { awaitLogin, checkCall, respond, failCall, serveUnary, whenApplied } from './serving.ts';
 
 export interface KvServices {
   readonly member: Member;
@@ -56,6 +59,31 @@ export function registerKv(server: GrpcServer, { member, compaction, alarms }: K
     },
     (request) => request.serializable,
   );
+
+  server.stream(METHODS.rangeStream.path, (call) => {
+    let hasRequest = false;
+    const read = (request: RangeRequest): void => {
+      member.access.checkRead(call, request.key, request.rangeEnd);
+      new RangeStream(member, long, request, call).start();
+    };
+    awaitLogin(member, call);
+    call.onMessage((bytes) => {
+      if (hasRequest) return;
+      hasRequest = true;
+      try {
+        checkCall(member, call);
+        const request = codecs.RangeRequest.decode(bytes);
+        checkRangeStreamRequest(request);
+        if (request.serializable) read(request);
+        else linearized(member, call, () => read(request));
+      } catch (error) {
+        failCall(call, error);
+      }
+    });
+    call.onHalfClose(() => {
+      if (!hasRequest) call.fail(GrpcCode.INTERNAL, 'the request has no message');
+    });
+  });
 
   serveUnary(server, member, METHODS.put, (request, call) => {
     checkPutRequest(request);
@@ -139,7 +167,7 @@ class PutWaiter implements ProposalWaiter<Applied> {
   }
 }
 
-function linearized(member: Member, call: UnaryCall, read: () => void): void {
+function linearized(member: Member, call: Call, read: () => void): void {
   member.linearize((error) => {
     if (error !== undefined) {
       call.fail(error.code, error.message);

@@ -11,8 +11,7 @@ import {
   type TxnResponse,
 } from '../../common/api/index.ts';
 import { type Store, isPointRead, OpenedTxn, type Applied } from '../mvcc/index.ts';
-import type { OutgoingPart } from '../../common/wire/http2/output-blocks.ts';
-import type { UnaryCall } from '../../common/wire/grpc/call.ts';
+import type { Call, UnaryCall } from '../../common/wire/grpc/call.ts';
 import type { Member } from '../member/member.ts';
 import { failCall } from './serving.ts';
 import {
@@ -36,15 +35,15 @@ const SLICE_MS = 1;
 const MAX_MESSAGE_BYTES = 2 ** 31 - 1;
 
 interface LongResponse {
-  readonly call: UnaryCall;
+  readonly call: Call;
   /** The store that it reads. A snapshot from the leader replaces the store of the member. */
   readonly store: Store;
   /** The length of what is already encoded. */
   readonly bytes: number;
   /** Reads and encodes the next piece. True if it was the last one. Errors end the call. */
   readNext(): boolean;
-  /** The complete message. Its memory then belongs to the caller. */
-  whole(): readonly OutgoingPart[];
+  /** Sends the complete message. */
+  send(): void;
   /** Discards everything. */
   stop(): void;
   /** Starts again with the current store of the member. */
@@ -105,7 +104,7 @@ export class LongResponses {
       }
       do {
         if (response.readNext()) {
-          call.respondInParts(response.bytes, response.whole());
+          response.send();
           return false;
         }
         if (response.bytes > MAX_MESSAGE_BYTES) {
@@ -128,7 +127,7 @@ export class LongResponses {
   }
 }
 
-const NO_END = { more: false, count: 0 };
+export const NO_END = { more: false, count: 0 };
 
 export class RangeResponses {
   readonly #member: Member;
@@ -191,7 +190,7 @@ export class RangeResponses {
         message.add(encodeRangeEnd(piece.value.more, piece.value.count));
         return true;
       },
-      whole: () => message.take(),
+      send: () => call.respondInParts(message.bytes, message.take()),
       stop: () => {
         pieces.return(NO_END);
         message.drop();
@@ -256,7 +255,7 @@ export class TxnResponses {
         return parts.bytes;
       },
       readNext: () => pieces.next().done === true,
-      whole: () => parts.whole(),
+      send: () => call.respondInParts(parts.bytes, parts.whole()),
       stop: () => {
         pieces.return();
         parts.drop();

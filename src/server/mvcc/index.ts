@@ -34,7 +34,7 @@ export {
   type Renewal,
 } from './lessor.ts';
 export { DEFAULT_QUOTA_BYTES, requestCost, type CostlyRequest } from './quota.ts';
-export { isPointRead, type OpenedRange } from './range.ts';
+export { hasFilters, isPointRead, type OpenedRange, type RangeEnd } from './range.ts';
 export { OpenedTxn, type TxnPieces, type TxnSink } from './read-txn.ts';
 export { DEFAULT_STORE_OPTIONS, Store, type Applied, type Guard, type StoreOptions } from './store.ts';
 export { isReadOnlyTxn, isSerializableTxn } from './write.ts';

@@ -54,6 +54,15 @@ describe('the scenarios of a gate', () => {
     expect([onEmpty([]), onEmpty(['gate/one-writer'])]).toEqual([true, undefined]);
   });
 
+  it('stream only the last source of gate/reads, and the profiles of the user', () => {
+    const { scenarios } = planGate({ ...WISHES, loads: [loadProfile('list-storm')] }, STARTED);
+    expect(scenarios.filter(({ streaming }) => streaming).map(({ name, streaming }) => [name, streaming])).toEqual([
+      ['list-storm', 'preferred'],
+      ['gate/reads', 'required'],
+    ]);
+    expect(scenarios.findLast(({ name }) => name === 'gate/reads')!.streaming).toBe('required');
+  });
+
   it('include a compaction if a profile compacts', () => {
     expect(names(planGate({ ...WISHES, ...naming('steady-state') }, STARTED))).toEqual(['steady-state', 'compaction']);
   });

@@ -44,7 +44,10 @@ export interface Candidate {
 
 const SIDE = parseSide('etcd', '--baseline', {});
 const REQUEST = { profile: [], loads: [], databaseBytes: undefined, allowFill: false, allowCompaction: false };
-const { scenarios: SCENARIOS } = planGate({ ...REQUEST, launcher: ['taskset'] }, [SIDE, SIDE]);
+/** The recorded etcd has no RangeStream. */
+const SCENARIOS = planGate({ ...REQUEST, launcher: ['taskset'] }, [SIDE, SIDE]).scenarios.filter(
+  ({ streaming }) => streaming !== 'required',
+);
 
 /** A gate splits gate/reads by source. Its other metrics come from the paged lists. */
 const READ_SOURCES: Readonly<Record<string, string>> = {

@@ -47,6 +47,39 @@ describe('the answer to a list', () => {
   });
 });
 
+describe('the chunks of a streamed list', () => {
+  const kvsOf = (first: number, sizes: readonly number[]) =>
+    sizes.map((size, i) => ({ key: `/pods/${first + i}`, modRevision: 300, value: new Uint8Array(size) }));
+  const END = { header: { revision: 70_000 }, more: true, count: 9_000 };
+  const UNKNOWN_FIELD = Buffer.of(0x10, 1);
+
+  it('give the reply of one Range however they are cut, and are complete only with the last byte', () => {
+    const sizes = fc.array(fc.array(fc.nat(400), { maxLength: 5 }), { minLength: 1, maxLength: 5 });
+    const property = fc.property(sizes, fc.integer({ min: 1, max: 900 }), fc.boolean(), (chunks, step, isExtended) => {
+      const parts = chunks.map((chunk, i) => kvsOf(10 * i, chunk));
+      const messages = parts.map((kvs, i) => {
+        const message = codecs.RangeStreamResponse.encode({
+          rangeResponse: { kvs, ...(i === parts.length - 1 && END) },
+        });
+        return framed(isExtended ? Buffer.concat([message, UNKNOWN_FIELD]) : message);
+      });
+      const bytes = Buffer.concat(messages);
+      const skimmer = new RangeSkimmer('RangeStream');
+      for (let at = 0; at < bytes.length; at += step) {
+        expect(skimmer.isComplete).toBe(false);
+        skimmer.push(bytes.subarray(at, at + step));
+      }
+      expect([skimmer.isComplete, skimmer.announcedBytes]).toEqual([true, bytes.length]);
+      expect(skimmer.reply).toEqual(digest('range', codecs.RangeResponse.encode({ kvs: parts.flat(), ...END })));
+    });
+    fc.assert(property);
+  });
+
+  it('are refused if they are another message', () => {
+    expect(() => new RangeSkimmer('RangeStream').push(framed(UNKNOWN_FIELD))).toThrow('not a RangeStreamResponse');
+  });
+});
+
 describe('a list on a backup', () => {
   const KEYS = [
     '/own/events/x',

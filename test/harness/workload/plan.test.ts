@@ -34,6 +34,20 @@ describe('planOperations', () => {
     expect(all(planOperations(profile, 8))).not.toEqual(first);
   });
 
+  it.each([
+    ['1s', [5_250, 5_750]],
+    ['1000s', [105_000, 305_000, 505_000, 705_000, 905_000]],
+  ])('spreads lists with atLeastOnce over a run of %s, after the warm-up', (duration, timesMs) => {
+    const check = { model: 'list', object: 'pod', atLeastOnce: true, arrivals: constant('9/h') };
+    const checks = profileOf({
+      warmup: '5s',
+      phases: [{ name: 'hold', kind: 'hold', duration }],
+      objects: { pod: PODS },
+      sources: ['a', 'b'].map((name) => ({ name, ...check })),
+    });
+    expect(all(planOperations(checks, 7)).map(({ atMs }) => Math.round(atMs))).toEqual(timesMs);
+  });
+
   it('returns operations in order of time', () => {
     const operations = all(planOperations(profile, 7));
     expect(operations.map(({ atMs }) => atMs)).toEqual(operations.map(({ atMs }) => atMs).toSorted((a, b) => a - b));

@@ -82,7 +82,7 @@ export class MemberClient {
     method: MethodName,
     bytes: Uint8Array,
     metadata: Readonly<Record<string, string>> = {},
-  ): ObservedStream<Buffer> & { code(): number | undefined; halfClose(): void } {
+  ): ObservedStream<Buffer> & { code(): number | undefined; halfClose(): void; pause(): void; resume(): void } {
     let code: number | undefined;
     const seen: ObservedStream<Buffer> = { answers: [], end: undefined, cancel: () => stream.cancel() };
     const stream = this.#pool.stream(
@@ -97,7 +97,12 @@ export class MemberClient {
       { metadata: Metadata.of(metadata) },
     );
     stream.send(bytes);
-    return Object.assign(seen, { code: () => code, halfClose: () => stream.halfClose() });
+    return Object.assign(seen, {
+      code: () => code,
+      halfClose: () => stream.halfClose(),
+      pause: () => stream.pause(),
+      resume: () => stream.resume(),
+    });
   }
 
   /** Renews each lease once, all on one stream. */

@@ -70,6 +70,8 @@ export interface StreamCall extends Call {
   /** Sends a copy of a message. Returns false if more than `sendHighWaterBytes` are waiting: wait for `onDrain`. */
   send(message: Uint8Array): boolean;
   sendWith(sizeBytes: number, write: MessageWriter): boolean;
+  /** Like `send`, for a message in parts, which are handed over as in `respondInParts`. */
+  sendInParts(sizeBytes: number, parts: readonly OutgoingPart[]): boolean;
   /** `listener` is called when `send` may be called again after it returned false. */
   onDrain(listener: () => void): void;
   /** Sent bytes that wait for the client's window or for the socket. */

@@ -14,6 +14,7 @@ import { statusFields } from './status.ts';
 const NO_BYTES = Buffer.alloc(0);
 /** A connection may always have this much unread, whatever the others do. */
 const FAIR_UNREAD_BYTES = 1_048_576;
+const UNREAD_MESSAGE = 'the client does not read its responses';
 
 export type MethodEntry =
   | { readonly kind: 'unary'; readonly handler: UnaryHandler }
@@ -102,11 +103,15 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
 
   /** Refuses the call if too many earlier responses wait for the client to read them. */
   private refusedForUnread(maxQueuedBytes = this.connection.limits.maxUnreadAnswerBytes): boolean {
+    if (!this.hasTooMuchUnread(maxQueuedBytes)) return false;
+    this.fail(GrpcCode.RESOURCE_EXHAUSTED, UNREAD_MESSAGE);
+    return true;
+  }
+
+  private hasTooMuchUnread(maxQueuedBytes: number): boolean {
     const { limits, sending } = this.connection;
     const isServerFull = sending.total.bytes > limits.maxServerUnreadAnswerBytes;
-    if (sending.queuedBytes <= (isServerFull ? FAIR_UNREAD_BYTES : maxQueuedBytes)) return false;
-    this.fail(GrpcCode.RESOURCE_EXHAUSTED, 'the client does not read its responses');
-    return true;
+    return sending.queuedBytes > (isServerFull ? FAIR_UNREAD_BYTES : maxQueuedBytes);
   }
 
   protected receiveMessage(bytes: Buffer, start: number, end: number): void {
@@ -233,6 +238,14 @@ export class ServerCall extends GrpcStream implements UnaryCall, StreamCall, End
   sendWith(sizeBytes: number, write: MessageWriter): boolean {
     if (!this.beginMessage(sizeBytes)) return false;
     this.writeMessageWith(sizeBytes, write, false);
+    return this.hasRoom();
+  }
+
+  sendInParts(sizeBytes: number, parts: readonly OutgoingPart[]): boolean {
+    // Many streams may have started before the first of them sent anything.
+    if (this.hasTooMuchUnread(Infinity)) this.refuseMessage(GrpcCode.RESOURCE_EXHAUSTED, UNREAD_MESSAGE);
+    if (!this.beginMessage(sizeBytes)) return false;
+    this.writeParts(parts, sizeBytes);
     return this.hasRoom();
   }
 

@@ -14,7 +14,14 @@
  */
 export { codecs, type Codec, type Codecs } from './codecs.ts';
 export { deleteRangeResponseSize, writeDeleteRangeResponse } from './delete-range.ts';
-export { BlockWriter, encodeRangeEnd, encodeRangeHeader, TxnResponseParts, writeRangeKvs } from './long-responses.ts';
+export {
+  BlockWriter,
+  encodeChunkOpening,
+  encodeRangeEnd,
+  encodeRangeHeader,
+  TxnResponseParts,
+  writeRangeKvs,
+} from './long-responses.ts';
 export { putResponseSize, writePutResponse } from './put.ts';
 export {
   raftRequestMessage,

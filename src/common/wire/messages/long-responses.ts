@@ -116,6 +116,15 @@ export function encodeRangeEnd(more: boolean, count: number): Buffer {
   return part;
 }
 
+const CHUNK = shortTag('RangeStreamResponse', 'rangeResponse');
+
+/** The start of a RangeStreamResponse whose RangeResponse has `chunkBytes`. */
+export function encodeChunkOpening(chunkBytes: number): Buffer {
+  const part = Buffer.allocUnsafe(sizeDelimited(chunkBytes) - chunkBytes);
+  writeOpening(CHUNK, chunkBytes, part, 0);
+  return part;
+}
+
 const SUCCEEDED = shortTag('TxnResponse', 'succeeded');
 const RESPONSES = shortTag('TxnResponse', 'responses');
 const RESPONSE_RANGE = shortTag('ResponseOp', 'responseRange');

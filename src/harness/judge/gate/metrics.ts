@@ -59,6 +59,7 @@ export const METRICS = {
   slowReadShare: tail('Slow reads'),
   serializableReadP50Ms: cost('Serializable read p50', 0.25),
   listP50Ms: cost('List page p50', 0.25),
+  streamedListP50Ms: cost('Streamed list p50', 0.25),
   keysOnlyP50Ms: cost('Keys-only list p50', 0.25),
   countP50Ms: cost('Count-only list p50', 0.25),
   cpuMsPerPage: cost('CPU time per list page', 0.3),

@@ -66,7 +66,7 @@ function loadCharts(run: Run): Blocks {
   ];
 }
 
-function operationsTable({ operations, total, warmup }: Run): Blocks {
+function operationsTable({ operations, total, warmup, generator: { listMethods } }: Run): Blocks {
   const rowOf = ([name, stats]: readonly [string, OperationStats]): string[] => [
     name,
     ...percentiles(stats.responseMs, 'p50', 'p99'),
@@ -82,7 +82,7 @@ function operationsTable({ operations, total, warmup }: Run): Blocks {
     title: 'By kind of request',
     columns: [...columns, 'Service p99', 'Scheduled', 'Completed', 'Skipped'],
     rows: warmup === undefined ? rows : [...rows, rowOf(['Warm-up (not counted)', warmup.total])],
-    note: 'Percentiles are response times, except “Service p99”.',
+    note: `Percentiles are response times, except “Service p99”.${listMethods ? ` Lists used ${listMethods.join(' and ')}.` : ''}`,
   });
   return [inShort(table({ columns, rows: rows.map((row) => row.slice(0, columns.length)) })), detail(whole)];
 }

@@ -298,6 +298,8 @@ const GeneratorStatsSchema = storedObject({
   because: z.array(EvidenceSchema).optional(),
   workers: count.optional(),
   connections: count.optional(),
+  /** The gRPC methods that lists used: `RangeStream`, `Range` or both. Absent without lists. */
+  listMethods: z.array(z.string()).optional(),
   /** Actual minus scheduled time of sending. */
   scheduleLagMs: LatencySchema.optional(),
   /** With generators on other machines: how far apart they can have started. */

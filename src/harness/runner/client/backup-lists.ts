@@ -22,7 +22,7 @@ export function withBackupLists(client: LoadClient, listed: readonly ListedRange
         answered: (error, reply) =>
           caller.answered(error, reply.more ? reply : { ...reply, more: true, lastKey: ownStart }),
       };
-      client.call({ method: 'range', request }, connection, nowMs, range.withCreated && !countOnly ? goesOn : caller);
+      client.call({ ...load, request }, connection, nowMs, range.withCreated && !countOnly ? goesOn : caller);
     },
   };
 }

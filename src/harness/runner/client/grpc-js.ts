@@ -1,12 +1,14 @@
 /** The load client on @grpc/grpc-js, to cross-check the lean client with the standard library. */
 import { Client, connectivityState, Metadata, type ServiceError } from '@grpc/grpc-js';
-import { METHODS } from '../../../common/api/index.ts';
+import { GrpcCode, METHODS } from '../../../common/api/index.ts';
+import { errorMessage } from '../../../common/base/errors.ts';
 import { securityOf } from '../../cluster/control/grpc-tls.ts';
 import type { LoadRequest } from '../../workload/index.ts';
 import { codecs } from '../../../common/wire/messages/index.ts';
 import { addressOf } from './lean.ts';
 import { NO_REPLY, RequestMessage, deliver, digest, loadError } from './messages.ts';
-import type { LoadClient, LoadClientOptions, LoadCaller } from './types.ts';
+import { PREFIX_BYTES, RangeSkimmer } from './range-skimmer.ts';
+import type { LoadClient, LoadClientOptions, LoadCaller, LoadError } from './types.ts';
 
 const raw = (bytes: Buffer): Buffer => bytes;
 
@@ -47,10 +49,48 @@ export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
     stream.write(encode(request));
   };
 
+  const streamRange = (request: LoadRequest, connection: number, caller: LoadCaller): void => {
+    const stream = clientOf(connection).makeServerStreamRequest(
+      METHODS.rangeStream.path,
+      raw,
+      raw,
+      encode(request),
+      metadata,
+      {
+        deadline: Date.now() + options.timeoutMs,
+      },
+    );
+    const skimmer = new RangeSkimmer('RangeStream');
+    const prefix = Buffer.alloc(PREFIX_BYTES);
+    let isOpen = true;
+    const end = (error?: LoadError): void => {
+      if (isOpen) caller.answered(error, skimmer.reply);
+      isOpen = false;
+    };
+    stream.on('data', (message: Buffer) => {
+      try {
+        prefix.writeUInt32BE(message.length, 1);
+        skimmer.push(prefix);
+        skimmer.push(message);
+      } catch (error) {
+        end(loadError(GrpcCode.INTERNAL, `the answer cannot be decoded: ${errorMessage(error)}`));
+        stream.cancel();
+      }
+    });
+    stream.on('error', (error: ServiceError) => end(loadError(error.code, error.details)));
+    stream.on('end', () =>
+      end(skimmer.isComplete ? undefined : loadError(GrpcCode.INTERNAL, 'the stream ended before its last chunk')),
+    );
+  };
+
   return {
     call: (request, connection, _nowMs, caller) => {
       if (request.method === 'leaseKeepAlive') {
         keepAlive(request, connection, caller);
+        return;
+      }
+      if (request.method === 'range' && request.isStreamed) {
+        streamRange(request, connection, caller);
         return;
       }
       clientOf(connection).makeUnaryRequest(

@@ -5,19 +5,23 @@ import { tcpNetwork, tlsNetwork } from '../../../common/wire/index.ts';
 import { withBackupLists } from './backup-lists.ts';
 import { grpcJsLoadClient } from './grpc-js.ts';
 import { leanLoadClient } from './lean.ts';
+import { withStreamedLists } from './streamed-lists.ts';
 import type { LoadClient, LoadClientOptions } from './types.ts';
 
-export type { LoadCaller, LoadClient, LoadError, LoadWatch } from './types.ts';
+export type { ListMethod, LoadCaller, LoadClient, LoadError, LoadWatch } from './types.ts';
 
 export type ClientKind = 'lean' | 'grpc-js';
 
 /** Plain data: the runner sends it to the generator processes. */
 export interface ConnectOptions extends LoadClientOptions {
   readonly client: ClientKind;
+  /** Lists try RangeStream before Range. */
+  readonly streamsLists?: boolean;
 }
 
 export function connectLoadClient(options: ConnectOptions, clock: Clock): LoadClient {
-  const client = connect(options, clock);
+  const plain = connect(options, clock);
+  const client = options.streamsLists ? withStreamedLists(plain, clock) : plain;
   return options.listed?.length ? withBackupLists(client, options.listed) : client;
 }
 

@@ -38,6 +38,7 @@ export function leanLoadClient(
     LoadMethod,
     PreparedMethod
   >;
+  const streamMethod = new PreparedMethod(METHODS.rangeStream.path, metadata);
   // kube-apiserver sets this header on its watches.
   const watchMethod = new PreparedMethod(METHODS.watch.path, metadata.with('hasleader', 'true'));
   const routes = new Routes(options.connections);
@@ -70,8 +71,12 @@ export function leanLoadClient(
       return;
     }
     callOptions.deadlineMs = deadlineMs;
-    const method = methods[request.method];
-    const Call = request.method === 'range' && request.request.rangeEnd ? ListCall : LeanCall;
+    let method = methods[request.method];
+    let Call = LeanCall;
+    if (request.method === 'range') {
+      if (request.isStreamed) method = streamMethod;
+      if (request.isStreamed || request.request.rangeEnd) Call = ListCall;
+    }
     connection.start(
       new Call(connection, method, message.of(request), callOptions, ended, request, number, caller),
       nowMs,
@@ -192,28 +197,27 @@ class LeanCall extends UnaryClientCall {
 /** Below the largest window of HTTP/2, with room for the one that a stream begins with. */
 const MOST_WINDOW_BYTES = 2 ** 31 - 2 ** 24;
 
-/** A Range of many keys, whose answer is never held as a whole. */
+/** A Range of many keys or a RangeStream, whose answer is never held as a whole. */
 class ListCall extends LeanCall {
-  private readonly skimmer = new RangeSkimmer();
+  private readonly skimmer = new RangeSkimmer(this.method.path === METHODS.rangeStream.path ? 'RangeStream' : 'Range');
 
   override receiveData(bytes: Buffer, start: number, end: number, endStream: boolean): void {
     if (this.deaf) return;
     const { skimmer } = this;
-    const isBegun = skimmer.messageBytes !== undefined;
+    const creditedBytes = skimmer.announcedBytes;
     try {
       skimmer.push(bytes.subarray(start, end));
     } catch (error) {
       return this.refuseMessage(GrpcCode.INTERNAL, `the answer cannot be decoded: ${errorMessage(error)}`);
     }
-    // As with grpc-go, the server may send all of the message at once.
-    if (!isBegun) this.connection.receiving.credit(this, Math.min(skimmer.messageBytes ?? 0, MOST_WINDOW_BYTES));
-    if (skimmer.isComplete && start < end) this.receiveMessage(bytes, end, end);
+    // As with grpc-go, the server may send all of a message at once.
+    this.connection.receiving.credit(this, Math.min(skimmer.announcedBytes - creditedBytes, MOST_WINDOW_BYTES));
     if (endStream) this.endReceiving();
   }
 
-  protected override answered(error: GrpcError | undefined, response: Buffer, start: number, end: number): void {
-    if (error === undefined) this.caller.answered(undefined, this.skimmer.reply);
-    else super.answered(error, response, start, end);
+  protected override report(error: GrpcError | undefined): void {
+    if (error === undefined && this.skimmer.isComplete) this.caller.answered(undefined, this.skimmer.reply);
+    else super.report(error);
   }
 }
 

@@ -1,46 +1,92 @@
-/** Reads the answer to a list as it arrives, and keeps one object at a time. A page of 10,000 pods has 100 MB. */
+/**
+ * Reads the answer to a list as it arrives, and keeps one object at a time. A page of 10,000 pods has 100 MB. The chunks of a RangeStream
+ * are read as one RangeResponse, because concatenated protobuf messages merge.
+ */
 import { SCHEMA } from '../../../common/api/index.ts';
 import { keyOf } from '../../../common/api/key-value.ts';
+import { Reader } from '../../../common/api/protobuf.ts';
 import type { Reply } from '../../workload/index.ts';
 import { digest, NO_REPLY } from './messages.ts';
+import type { ListMethod } from './types.ts';
 
 /** A gRPC message starts with a compression flag and its length. */
-const PREFIX_BYTES = 5;
+export const PREFIX_BYTES = 5;
 const KVS = SCHEMA.RangeResponse.kvs[0];
 const WITH_LENGTH = 2;
+const CHUNK_TAG = (SCHEMA.RangeStreamResponse.rangeResponse[0] << 3) | WITH_LENGTH;
 const MOST_VARINT_BYTES = 10;
 
 export class RangeSkimmer {
-  /** Undefined until the prefix has arrived. */
-  messageBytes: number | undefined;
+  /** The total size of the messages that have begun, with their prefixes. */
+  announcedBytes = 0;
   /** What has arrived so far. */
   reply: Reply = NO_REPLY;
-  private readBytes = 0;
+  private readonly isStream: boolean;
+  /** The bytes before a RangeResponse: the prefix, and in a stream also a tag and a length. */
+  private opening: number[] = [];
+  /** What is still to come of the current RangeResponse, and of unknown fields after it. */
+  private responseBytes = 0;
+  private ignoredBytes = 0;
   /** Starts with a field that is not complete. */
   private buffer = Buffer.alloc(0);
   private filled = 0;
   private at = 0;
 
-  get isComplete(): boolean {
-    return this.readBytes === this.messageBytes && this.filled === 0;
+  constructor(method: ListMethod = 'Range') {
+    this.isStream = method === 'RangeStream';
   }
 
-  /** Takes the next bytes of the stream. Throws if they are not one RangeResponse. */
+  /** A stream is incomplete without its header, which comes with the last chunk. */
+  get isComplete(): boolean {
+    const isBetweenMessages = this.opening.length + this.responseBytes + this.ignoredBytes + this.filled === 0;
+    return isBetweenMessages && (this.isStream ? this.reply.revision > 0 : this.announcedBytes > 0);
+  }
+
+  /** Takes the next bytes of the call. Throws if they are not the answer of its method. */
   push(bytes: Buffer): void {
+    for (let at = 0; at < bytes.length;) {
+      if (this.responseBytes > 0) {
+        const part = bytes.subarray(at, at + this.responseBytes);
+        this.responseBytes -= part.length;
+        at += part.length;
+        this.append(part);
+        this.readFields();
+      } else if (this.ignoredBytes > 0) {
+        this.ignoredBytes--;
+        at++;
+      } else {
+        this.opening.push(bytes[at++]!);
+        this.readOpening();
+      }
+    }
+  }
+
+  private readOpening(): void {
+    if (!this.isStream && this.announcedBytes > 0) throw new Error('it has more than one message');
+    if (this.opening[0] !== 0) throw new Error('it is compressed');
+    if (this.opening.length < PREFIX_BYTES) return;
+    const opening = Buffer.from(this.opening);
+    const messageBytes = opening.readUInt32BE(1);
+    if (this.isStream && messageBytes > 0) {
+      const chunkBytes = chunkLength(opening.subarray(PREFIX_BYTES));
+      if (chunkBytes === undefined) return;
+      this.responseBytes = chunkBytes;
+      this.ignoredBytes = PREFIX_BYTES + messageBytes - opening.length - chunkBytes;
+      if (chunkBytes < 0 || this.ignoredBytes < 0) throw new Error('a chunk does not fit in its message');
+    } else {
+      this.responseBytes = messageBytes;
+    }
+    this.announcedBytes += PREFIX_BYTES + messageBytes;
+    this.opening = [];
+  }
+
+  private append(bytes: Buffer): void {
     if (this.filled + bytes.length > this.buffer.length) {
       const larger = Buffer.allocUnsafe(2 * (this.filled + bytes.length));
       this.buffer.copy(larger, 0, 0, this.filled);
       this.buffer = larger;
     }
     this.filled += bytes.copy(this.buffer, this.filled);
-    if (this.messageBytes === undefined) {
-      if (this.filled < PREFIX_BYTES) return;
-      if (this.buffer[0] !== 0) throw new Error('it is compressed');
-      this.messageBytes = this.buffer.readUInt32BE(1);
-      this.drop(PREFIX_BYTES);
-    }
-    if (this.readBytes + this.filled > this.messageBytes) throw new Error('it has more than one message');
-    this.readFields();
   }
 
   private readFields(): void {
@@ -64,7 +110,6 @@ export class RangeSkimmer {
       more: before.more || part.more,
       lastKey: lastObject === undefined ? before.lastKey : keyOf(this.buffer.subarray(...lastObject)),
     };
-    this.readBytes += end;
     this.drop(end);
   }
 
@@ -82,4 +127,12 @@ export class RangeSkimmer {
     this.buffer.copyWithin(0, bytes, this.filled);
     this.filled -= bytes;
   }
+}
+
+/** Reads the tag and length that open a RangeStreamResponse. Returns undefined if they are not complete yet. */
+function chunkLength(bytes: Buffer): number | undefined {
+  if (bytes.length < 2) return undefined;
+  if (bytes[0] !== CHUNK_TAG || bytes.length > 1 + MOST_VARINT_BYTES)
+    throw new Error('it is not a RangeStreamResponse');
+  return bytes.at(-1)! < 0x80 ? new Reader(bytes, 1, bytes.length).int64() : undefined;
 }

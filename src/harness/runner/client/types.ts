@@ -46,7 +46,11 @@ export interface LoadWatch {
   close(): void;
 }
 
+export type ListMethod = 'RangeStream' | 'Range';
+
 export interface LoadClient {
+  /** The methods that lists have used so far. Set only if the client tries RangeStream. */
+  readonly listMethods?: ReadonlySet<ListMethod>;
   /**
    * Calls with the same `connection` number share a connection while it is up. `nowMs` is the clock's current reading, from
    * which the deadline counts.

@@ -6,7 +6,7 @@ import type { ByteString } from '../../../common/base/bytes.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import { bundledEntry } from '../../../common/platform/bundled.ts';
 import type { LedgerReport, Profile } from '../../workload/index.ts';
-import type { ConnectOptions } from '../client/index.ts';
+import type { ConnectOptions, ListMethod } from '../client/index.ts';
 import type { ClassRecord, SecondRecord, SparseCounts } from './recorder.ts';
 
 /** The load of one generator process: one of `shards` parts of the profile. */
@@ -87,6 +87,8 @@ export interface LoadReport {
   /** User and system time from the start of the load to this report. */
   readonly cpuUs: number;
   readonly requests: number;
+  /** The gRPC methods that lists used. Empty without `streamsLists`. Generators of earlier releases do not send it. */
+  readonly listMethods?: readonly ListMethod[];
 }
 
 export interface WatchReport {

@@ -175,6 +175,7 @@ class LoadTask {
       violations: this.revisions.violations,
       cpuUs: cpu.user + cpu.system,
       requests: sum(classes, (record) => record.completed + record.errors),
+      listMethods: [...(this.client.listMethods ?? [])],
     };
   }
 
