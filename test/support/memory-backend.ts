@@ -95,6 +95,10 @@ export class MemoryBackend implements Backend {
     this.write({ what: 'putRevision', main, sub, tombstone, kv });
   }
 
+  peekRevision(main: number, sub: number): Uint8Array | undefined {
+    return this.getRevision(main, sub);
+  }
+
   getRevision(main: number, sub: number): Uint8Array | undefined {
     return this.state.revisions.get(main, sub);
   }

@@ -49,6 +49,8 @@ export interface Backend {
   putRevision(main: number, sub: number, tombstone: boolean, kv: Uint8Array): void;
   /** The encoded KeyValue. Its bytes never change, so the caller may keep them. */
   getRevision(main: number, sub: number): Uint8Array | undefined;
+  /** Like `getRevision`, but the bytes are valid only until the next call of the backend, and are not cached. */
+  peekRevision(main: number, sub: number): Uint8Array | undefined;
   /** Removes a revision. Does nothing if it does not exist. */
   deleteRevision(main: number, sub: number): void;
   /** Visits all revisions from (fromMain, fromSub) on, in order. The visitor must not write. */

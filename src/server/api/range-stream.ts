@@ -5,7 +5,7 @@
  * Source: etcd v3.7 server/etcdserver/v3_server.go (rangeStream) and api/v3rpc/key.go.
  */
 import { ApiError, GrpcCode, SortOrder, SortTarget, type RangeRequest } from '../../common/api/index.ts';
-import { keyOf } from '../../common/api/key-value.ts';
+import type { ByteString } from '../../common/base/bytes.ts';
 import type { StreamCall } from '../../common/wire/grpc/call.ts';
 import { ownPart } from '../../common/wire/http2/output-blocks.ts';
 import {
@@ -13,10 +13,10 @@ import {
   encodeChunkOpening,
   encodeRangeEnd,
   encodeRangeHeader,
-  writeRangeKvs,
+  writeRangeKv,
 } from '../../common/wire/messages/index.ts';
 import type { Member } from '../member/member.ts';
-import { checkRangeRequest, hasFilters, type OpenedRange, type RangeEnd } from '../mvcc/index.ts';
+import { checkRangeRequest, hasFilters, type RangeEnd } from '../mvcc/index.ts';
 import { NO_END, type LongResponses } from './read-responses.ts';
 
 /** Source: etcd, initialStreamChunkLimit. */
@@ -50,7 +50,7 @@ export class RangeStream {
     this.#member = member;
     this.#long = long;
     this.#call = call;
-    this.#rest = { ...request, sortTarget: SortTarget.KEY };
+    this.#rest = { ...request };
     this.#maxKeys = request.limit > 0 ? request.limit : Infinity;
     // etcd answers a negative limit with all keys in one chunk.
     this.#chunkKeys = request.limit < 0 ? Infinity : Math.min(FIRST_CHUNK_KEYS, this.#maxKeys);
@@ -87,46 +87,46 @@ export class RangeStream {
 
   /** Encodes one chunk, a piece per step. Returns the end of the range if the chunk is the last one. */
   *#readChunk(body: BlockWriter): Generator<void, RangeEnd | undefined, void> {
-    const { clock, metrics } = this.#member.parts;
-    const startedMs = clock.nowMs();
-    const reachesLimit = this.#sentKeys + this.#chunkKeys === this.#maxKeys;
-    // One extra key shows where the next chunk starts, without counting the rest of the range.
-    const { pieces } = this.#openRest(reachesLimit ? this.#chunkKeys : this.#chunkKeys + 1);
+    const { store } = this.#member;
+    const rest = this.#rest;
+    this.#headerRevision ||= store.currentRevision;
+    if (rest.revision <= 0) rest.revision = this.#headerRevision;
+    if (rest.countOnly) return { more: false, count: yield* this.#asRange(this.#countFrom(rest.key)) };
+    const chunk = store.readChunk(rest, this.#chunkKeys, (kv) => writeRangeKv(kv, body));
+    const { keys, nextKey } = yield* this.#asRange(chunk);
+    const readKeys = this.#sentKeys + keys;
+    if (nextKey === undefined) return { more: false, count: readKeys };
+    if (readKeys === this.#maxKeys)
+      return { more: true, count: readKeys + (yield* this.#asRange(this.#countFrom(nextKey))) };
+    rest.key = nextKey;
+    return undefined;
+  }
+
+  *#countFrom(key: ByteString): Generator<void, number, void> {
+    const { pieces } = this.#member.store.openRange({ ...this.#rest, key, countOnly: true });
     try {
-      for (let keysLeft = this.#chunkKeys; ; yield) {
+      for (;;) {
         const piece = pieces.next();
-        if (piece.done === true) {
-          // etcd counts the keys beyond the limit with a range of its own.
-          if (piece.value.more) metrics.mvccRanges.value++;
-          return { more: piece.value.more, count: this.#sentKeys + piece.value.count };
-        }
-        const extra = piece.value[keysLeft];
-        writeRangeKvs(extra === undefined ? piece.value : piece.value.slice(0, keysLeft), body);
-        if (extra !== undefined) {
-          this.#rest.key = keyOf(extra);
-          return undefined;
-        }
-        keysLeft -= piece.value.length;
+        if (piece.done === true) return piece.value.count;
+        yield;
       }
     } finally {
       pieces.return(NO_END);
-      metrics.rangeSeconds.observe((clock.nowMs() - startedMs) / 1000);
     }
   }
 
-  /** Throws if the revision is in the future or compacted. */
-  #openRest(limit: number): OpenedRange {
+  /** Records a read in the metrics of ranges. As in etcd, each chunk is one, and so is counting the keys beyond the limit. */
+  *#asRange<T>(reading: Generator<void, T, void>): Generator<void, T, void> {
     const { clock, metrics } = this.#member.parts;
     const startedMs = clock.nowMs();
+    let histogram = metrics.failedRangeSeconds;
     metrics.mvccRanges.value++;
     try {
-      const opened = this.#member.store.openRange({ ...this.#rest, limit });
-      this.#headerRevision ||= opened.headerRevision;
-      if (this.#rest.revision <= 0) this.#rest.revision = this.#headerRevision;
-      return opened;
-    } catch (error) {
-      metrics.failedRangeSeconds.observe((clock.nowMs() - startedMs) / 1000);
-      throw error;
+      const result = yield* reading;
+      histogram = metrics.rangeSeconds;
+      return result;
+    } finally {
+      histogram.observe((clock.nowMs() - startedMs) / 1000);
     }
   }
 

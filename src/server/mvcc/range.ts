@@ -36,7 +36,8 @@ export function range(store: RevisionStore, request: RangeRequest): RangeRespons
   return { header: headerAt(headerRevision), kvs, ...piece.value };
 }
 
-function readableRevision(store: RevisionStore, request: RangeRequest): number {
+/** Throws futureRevision or compacted. */
+export function readableRevision(store: RevisionStore, request: RangeRequest): number {
   const now = store.readRevision;
   if (request.revision > now) throw apiError('futureRevision');
   const revision = request.revision <= 0 ? now : request.revision;

@@ -124,6 +124,14 @@ export class RevisionStore {
     return kv;
   }
 
+  /** Like `keyValueAt`, but the bytes are valid only until the next read or write. */
+  peekKeyValueAt(row: number): Uint8Array {
+    const { chains } = this.index;
+    const kv = this.backend.peekRevision(chains.main(row), chains.sub(row));
+    assert(kv !== undefined, 'a revision is in the index but not in the backend');
+    return kv;
+  }
+
   /** The keys of a range that have a value now, with their slots, in order. */
   liveKeys(range: KeyRange): [ByteString, number][] {
     const found: [ByteString, number][] = [];

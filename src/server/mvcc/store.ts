@@ -22,6 +22,7 @@ import { DEFAULT_LESSOR_OPTIONS, Lessor, type LessorOptions } from './lessor.ts'
 import type { PieceLimits } from './pieces.ts';
 import { effectiveQuotaBytes, requestCost, type CostlyRequest } from './quota.ts';
 import { openRange, range, type OpenedRange } from './range.ts';
+import { readChunk, type ChunkPieces, type KvWriter } from './range-chunk.ts';
 import { onlyReads, OpenedTxn } from './read-txn.ts';
 import {
   type RevisionEvents,
@@ -148,6 +149,11 @@ export class Store {
   /** Reads a range of many keys piece by piece. Throws futureRevision or compacted. */
   openRange(request: RangeRequest, limits?: PieceLimits): OpenedRange {
     return openRange(this.revisions, request, limits);
+  }
+
+  /** Reads one chunk of a streamed range. */
+  readChunk(request: RangeRequest, maxKeys: number, write: KvWriter): ChunkPieces {
+    return readChunk(this.revisions, request, maxKeys, write);
   }
 
   /** The transaction must contain only reads. */

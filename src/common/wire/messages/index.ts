@@ -20,6 +20,7 @@ export {
   encodeRangeEnd,
   encodeRangeHeader,
   TxnResponseParts,
+  writeRangeKv,
   writeRangeKvs,
 } from './long-responses.ts';
 export { putResponseSize, writePutResponse } from './put.ts';

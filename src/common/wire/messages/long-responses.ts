@@ -103,9 +103,14 @@ export function encodeRangeHeader(prefix: Buffer, revision: number, raftTerm: nu
   return part;
 }
 
+/** Writes one encoded KeyValue of a RangeResponse. */
+export function writeRangeKv(kv: Uint8Array, into: BlockWriter): void {
+  into.field(KVS, kv);
+}
+
 /** Writes encoded KeyValues of a RangeResponse. */
 export function writeRangeKvs(kvs: readonly Uint8Array[], into: BlockWriter): void {
-  for (const kv of kvs) into.field(KVS, kv);
+  for (const kv of kvs) writeRangeKv(kv, into);
 }
 
 /** The end of a RangeResponse. */

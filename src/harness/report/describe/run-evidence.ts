@@ -78,13 +78,23 @@ function operationsTable({ operations, total, warmup, generator: { listMethods }
   ];
   const rows = [...Object.entries(operations), ['All', total] as const].map(rowOf);
   const columns = ['Kind', 'p50', 'p99', 'Errors', 'p99.9', 'Max', 'Rate'];
+  const listNote = listMethods ? `Lists used ${listMethods.join(' and ')}.` : '';
   const whole = table({
     title: 'By kind of request',
     columns: [...columns, 'Service p99', 'Scheduled', 'Completed', 'Skipped'],
     rows: warmup === undefined ? rows : [...rows, rowOf(['Warm-up (not counted)', warmup.total])],
-    note: `Percentiles are response times, except “Service p99”.${listMethods ? ` Lists used ${listMethods.join(' and ')}.` : ''}`,
+    note: `Percentiles are response times, except “Service p99”. ${listNote}`.trim(),
   });
-  return [inShort(table({ columns, rows: rows.map((row) => row.slice(0, columns.length)) })), detail(whole)];
+  return [
+    inShort(
+      table({
+        columns,
+        rows: rows.map((row) => row.slice(0, columns.length)),
+        ...(listNote !== '' && { note: listNote }),
+      }),
+    ),
+    detail(whole),
+  ];
 }
 
 function phasesTable({ phases = [] }: Run): Blocks {

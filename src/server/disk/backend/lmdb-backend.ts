@@ -134,6 +134,10 @@ class LmdbBackend implements Backend {
     return this.view.getRevision(main, sub);
   }
 
+  peekRevision(main: number, sub: number): Uint8Array | undefined {
+    return this.view.peekRevision(main, sub);
+  }
+
   deleteRevision(main: number, sub: number): void {
     this.view.deleteRevision(main, sub, this.commitNumber + 1);
     this.batch.deleteRevision(main, sub);

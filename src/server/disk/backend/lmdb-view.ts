@@ -65,17 +65,26 @@ export class LmdbView {
     return this.reads.get(name) ?? this.readRevision(main, sub, name);
   }
 
+  peekRevision(main: number, sub: number): Uint8Array | undefined {
+    if (main >= this.recent.firstMain) return this.recent.get(main, sub);
+    return this.isDeleted(nameOf(main, sub)) ? undefined : this.peekInFile(main, sub);
+  }
+
   private readRevision(main: number, sub: number, name: number | string): Uint8Array | undefined {
-    this.id.main = main;
-    this.id.sub = sub;
-    // The record is in a buffer that the next read overwrites.
-    const record = this.environment.revisions.getBinaryFast(this.id);
-    if (record === undefined) return undefined;
-    const length = record.length - RECORD_OVERHEAD_BYTES;
-    const kv = this.copies.take(length);
-    kv.set(new Uint8Array(record.buffer, record.byteOffset + 1, length));
+    const stored = this.peekInFile(main, sub);
+    if (stored === undefined) return undefined;
+    const kv = this.copies.take(stored.length);
+    kv.set(stored);
     this.reads.set(name, kv);
     return kv;
+  }
+
+  /** The bytes are in a buffer that the next read overwrites. */
+  private peekInFile(main: number, sub: number): Uint8Array | undefined {
+    this.id.main = main;
+    this.id.sub = sub;
+    const record = this.environment.revisions.getBinaryFast(this.id);
+    return record && new Uint8Array(record.buffer, record.byteOffset + 1, record.length - RECORD_OVERHEAD_BYTES);
   }
 
   /** Verifies the checksum of every record that is read from the file. */

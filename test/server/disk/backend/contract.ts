@@ -106,6 +106,8 @@ export function describeContract(makePlace: () => Promise<Place>): void {
           [2, 1, true, 'b'],
         ]);
         expect(backend.getRevision(2, 0)).toEqual(Uint8Array.of(1, 2, 3));
+        expect(backend.peekRevision(2, 0)).toEqual(Uint8Array.of(1, 2, 3));
+        expect(backend.peekRevision(2, 2)).toBeUndefined();
         expect(backend.getRevision(2, 2)).toBeUndefined();
         expect(backend.getRevision(3, 0)).toBeUndefined();
         expect(entriesOf(backend, 'lease')).toEqual([
