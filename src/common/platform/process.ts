@@ -56,7 +56,8 @@ export function reportError(error: unknown, isDebug: boolean, context: CliContex
   }
   const lines = withoutSecrets(errorMessage(error)).split('\n');
   context.stderr.write(`etcdmark: ${lines.map((line) => line.trim().replaceAll(/\p{Cc}/gu, ' ')).join(' ')}\n`);
-  if (isDebug && error instanceof Error) context.stderr.write(`${withoutSecrets(error.stack ?? '')}\n`);
+  if (isDebug && error instanceof Error)
+    context.stderr.write(`${withoutSecrets(error.stack ?? '').replaceAll(/[^\P{Cc}\n]/gu, ' ')}\n`);
   const isInterrupted = context.signal.aborted && error instanceof Error && error.cause === context.signal.reason;
   if (isInterrupted) return EXIT.interrupted;
   return error instanceof UsageError ? EXIT.wrongCall : EXIT.couldNot;

@@ -51,9 +51,9 @@ export function readUserBytes(path: string, limit: InputLimit = INPUT_LIMITS.tex
   }
 }
 
-/** The data of a YAML or JSON file. Throws UsageError. */
+/** The data of a YAML or JSON file, as `parseYamlAsText` gives it. Throws UsageError. */
 export function readUserYaml(path: string, what: string): unknown {
-  return parseYaml(readUserText(path, what, INPUT_LIMITS.yamlFile), path);
+  return parseYamlAsText(readUserText(path, what, INPUT_LIMITS.yamlFile), path);
 }
 
 /**
@@ -61,6 +61,20 @@ export function readUserYaml(path: string, what: string): unknown {
  * entries below each top-level key. Throws UsageError.
  */
 export function parseYaml(written: string, name: string, partLimit?: InputLimit): unknown {
+  return parseKeeping(mayBeThousands, written, name, partLimit);
+}
+
+/** Like `parseYaml`, but numbers and booleans keep their text, so `0123`, `1.10` and `True` stay as they were written. */
+export function parseYamlAsText(written: string, name: string): unknown {
+  return parseKeeping(() => true, written, name);
+}
+
+function parseKeeping(
+  keepsText: (source: string) => boolean,
+  written: string,
+  name: string,
+  partLimit?: InputLimit,
+): unknown {
   if (written.trimStart().startsWith('```')) throw new UsageError(`${name} is Markdown: remove the lines with \`\`\``);
   // Text that was copied from a page has no-break spaces where YAML needs plain ones.
   const text = written.replace(/^[ \u00a0-]*(?:[\w.-]+:[ \u00a0]+)?/gm, (start) => start.replaceAll('\u00a0', ' '));
@@ -70,12 +84,13 @@ export function parseYaml(written: string, name: string, partLimit?: InputLimit)
     const document = parseDocument(text, { lineCounter, uniqueKeys: false });
     assertNoSplitNumber(document, text, lineCounter);
     if (document.errors[0] !== undefined) throw document.errors[0];
-    assertUniqueKeys(document, lineCounter);
     visit(document, {
       Scalar: (_, node) => {
-        if (mayBeThousands(node.source ?? '')) node.value = node.source;
+        const isConverted = typeof node.value === 'number' || typeof node.value === 'boolean';
+        if (isConverted && keepsText(node.source ?? '')) node.value = node.source;
       },
     });
+    assertUniqueKeys(document, lineCounter);
     return document.toJS({ maxAliasCount: INPUT_LIMITS.aliases.most });
   } catch (error) {
     if (errorMessage(error).startsWith('Excessive alias count')) assertWithin(INPUT_LIMITS.aliases, Infinity, name);
@@ -116,13 +131,16 @@ export function assertJsonWithinLimits(text: string, name: string): void {
 function assertUniqueKeys(document: Document, lines: LineCounter): void {
   visit(document, {
     Map: (_, { items }) => {
-      const seen = new Set<unknown>();
+      const firstLines = new Map<unknown, number>();
       for (const key of items.map((pair) => pair.key).filter(isScalar)) {
-        if (seen.has(key.value)) {
-          const { line, col } = lines.linePos(key.range?.[0] ?? 0);
-          throw new Error(`Map keys must be unique at line ${line}, column ${col}`);
+        const { line, col } = lines.linePos(key.range?.[0] ?? 0);
+        const first = firstLines.get(key.value);
+        if (first !== undefined) {
+          throw new Error(
+            `the key ${JSON.stringify(key.source)} at line ${line}, column ${col} is already set at line ${first}: merge the two entries, or remove one`,
+          );
         }
-        seen.add(key.value);
+        firstLines.set(key.value, line);
       }
     },
   });

@@ -1,12 +1,13 @@
-/** Makes stored probes from results of fio: one for each job with syncs. */
+/** Makes stored probes from results of fio: one for each job that is judged. */
 import { definedOf } from '../../common/base/defined.ts';
 import { latencyOfTimes, percentileMs } from '../judge/disk/fio-times.ts';
-import { type FioJob, judgeFioJob, p99Of, type JudgedFio } from '../judge/disk/fio.ts';
+import { type FioJob, judgeFioJob, p99Of, type JudgedFio, selectFioJobs } from '../judge/disk/fio.ts';
+import { findWalDifference } from '../judge/disk/fio-workload.ts';
 import { bandOf, USUAL_CONFIDENCE } from '../judge/disk/percentile.ts';
 import { isStall, stallLimitMs } from '../judge/disk/stalls.ts';
 import { type Probe, PROBE_SCHEMA_VERSION, formatMs, type Warning } from '../results/run/index.ts';
 import { wordedCheck } from '../wording/disk-checks.ts';
-import { obstacleText, originText } from '../wording/fio.ts';
+import { MAX_NAMED_JOBS, obstacleText, originText, walDifferenceText } from '../wording/fio.ts';
 import { untestedText } from '../wording/probe.ts';
 
 type Budget = NonNullable<Probe['budget']>;
@@ -20,7 +21,8 @@ export function fioResults(
   return all.flatMap((job): Probe[] => {
     const { syncs, version, heading = file } = job;
     const jobs = all.filter((other) => other.heading === job.heading);
-    if (syncs === undefined) return [];
+    const selected = selectFioJobs(jobs);
+    if (syncs === undefined || !selected.includes(job)) return [];
     const judged = judgeFioJob(job, jobs, budget, confidence);
     const { obstacle, shown, samples, p99IntervalMs } = judged;
     const checks = judged.checks.map((check) => ({
@@ -50,7 +52,11 @@ export function fioResults(
       ...(p50Ms !== undefined &&
         p999Ms !== undefined && { fio: { version, samples, p50Ms, p99Ms: p99Of(syncs), p999Ms } }),
       volume: { device: null, model: null, filesystem: null, mountOptions: null, rotational: null, class: null },
-      warnings: [...warnings(job, judged), { code: 'from-fio', text: originText(job, jobs) }],
+      warnings: [
+        ...warnings(job, judged),
+        ...unlikeWalWarnings(jobs.filter((one) => one === job || !selected.includes(one))),
+        { code: 'from-fio', text: originText(job, jobs) },
+      ],
     };
     return [probe];
   });
@@ -60,6 +66,7 @@ function warnings({ syncs, writes }: FioJob, { checks, obstacle, writesWaited, l
   const found: Warning[] = [];
   if (obstacle && checks[0]!.doubt === obstacle.id)
     found.push({ code: obstacle.id, text: obstacleText(obstacle), rulesOutVerdict: true });
+  if (obstacle?.id === 'fio-unlike-wal') return found;
   if (writesWaited) {
     const figure = p99Of(writes!) > 0 ? `p99 ${formatMs(p99Of(writes!))}` : `minimum ${formatMs(writes!.minMs ?? 0)}`;
     const text = `The writes waited, as with --direct or --sync: ${figure}. The syncs after them: p99 ${formatMs(p99Of(syncs!))}.`;
@@ -71,4 +78,12 @@ function warnings({ syncs, writes }: FioJob, { checks, obstacle, writesWaited, l
     found.push({ code: 'fio-stall', text });
   }
   return found;
+}
+
+function unlikeWalWarnings(jobs: readonly FioJob[]): Warning[] {
+  const texts = jobs.flatMap(({ name, workload }) => {
+    const difference = findWalDifference(workload);
+    return difference ? walDifferenceText(name, difference) : [];
+  });
+  return [...new Set(texts)].slice(0, MAX_NAMED_JOBS).map((text) => ({ code: 'fio-not-judged', text }));
 }

@@ -59,7 +59,9 @@ function ranking(
     verdict: hostVerdict(host),
     ...definedOf({ warning: host.probe && warningOf(host.probe, warnAboveMs) }),
   }));
-  return { schemaVersion: 1, kind: 'fleet', ...judgeFleet(hosts, accepted), hosts: judged.sort(bestFirst) };
+  // An interrupted probe can have missed a worse fault than the one that the user accepts.
+  const mayAccept = accepted && !hosts.some(({ probe }) => probe?.partial);
+  return { schemaVersion: 1, kind: 'fleet', ...judgeFleet(hosts, mayAccept), hosts: judged.sort(bestFirst) };
 }
 
 function warningOf(probe: Probe, warnAboveMs: number): string | undefined {

@@ -3,9 +3,9 @@ import { definedOf } from '../../common/base/defined.ts';
 import { judgeDisk } from '../judge/disk/checks.ts';
 import { judgeProbe, type MeasuredProbe, volumeFigures } from '../judge/disk/probe.ts';
 import { knownUnsafe } from '../judge/disk/warnings.ts';
-import { type Probe, type Sizing, worstFirst } from '../results/run/index.ts';
-import { checkText, wordedCheck } from '../wording/disk-checks.ts';
-import { nextAfterPass, causeText, wordedWarnings } from '../wording/probe.ts';
+import { type Check, checksOf, type Probe, type Sizing, worstFirst } from '../results/run/index.ts';
+import { checkText, doubtText, remedyText, wordedCheck } from '../wording/disk-checks.ts';
+import { nextAfterPass, causeText, notMeasuredText, wordedWarnings } from '../wording/probe.ts';
 
 export function probeResult(measured: MeasuredProbe): Probe {
   const { document, observations, duration } = measured;
@@ -32,6 +32,28 @@ export function probeResult(measured: MeasuredProbe): Probe {
       next: verdict === 'pass' ? nextAfterPass(checks, judged, measured) : next,
     }),
     warnings: warnings.map((one) => (one.code === doubt ? { ...one, rulesOutVerdict: true } : one)),
+  };
+}
+
+/** The last probe of a command that was interrupted before the steps `notMeasured`. As the result of that command, it cannot pass. */
+export function markInterrupted(probe: Probe, notMeasured: readonly string[]): Probe {
+  const warning = { code: 'not-measured', text: notMeasuredText(notMeasured) };
+  if (probe.verdict !== 'pass') return { ...probe, partial: true, warnings: [...probe.warnings, warning] };
+  const doubt = 'interrupted';
+  const [because, next] = [doubtText(doubt), remedyText(doubt)];
+  const checks = checksOf(probe).map((check): Check =>
+    check.id === 'wal-fsync' ? { ...check, verdict: 'inconclusive', doubt, remedy: doubt, because, next } : check,
+  );
+  return {
+    ...probe,
+    partial: true,
+    verdict: 'inconclusive',
+    checks: worstFirst(checks),
+    next,
+    warnings: [...probe.warnings, { ...warning, rulesOutVerdict: true }],
+    // These described the pass.
+    text: undefined,
+    reason: undefined,
   };
 }
 

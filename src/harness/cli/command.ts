@@ -1,10 +1,11 @@
 /** What a command is, and what it gets besides the values of its options. */
-import { UsageError } from '../../common/base/errors.ts';
+import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { backgroundTimers, realClock } from '../../common/platform/clock.ts';
 import { jsonLogger, silentLogger, type Logger } from '../../common/platform/log.ts';
-import { EXIT, type CliContext } from '../../common/platform/process.ts';
+import { EXIT, reportError, type CliContext } from '../../common/platform/process.ts';
 import { userFileReads } from '../../common/platform/user-file.ts';
+import { printable } from '../report/formats/characters.ts';
 import { showProgress, type Progress, type TextOptions } from '../report/index.ts';
 import type { Verdict } from '../results/run/index.ts';
 import { writeNewFile } from '../store/new-file.ts';
@@ -54,6 +55,8 @@ export interface CommandContext extends Omit<CliContext, 'stdout' | 'stderr'>, T
   readonly textOptions: TextOptions;
   /** Writes the file of an option that is declared with `writes('file', ...)`. */
   readonly save: (flag: string, path: string, text: string) => Promise<void>;
+  /** Writes one of several outputs. If that fails, the command continues with the others, and then ends with the error. */
+  readonly tryOutput: (write: () => Promise<unknown>) => Promise<void>;
 }
 
 interface Definition<Table extends OptionTable> extends Omit<Command, 'run'> {
@@ -79,7 +82,8 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
       // Some inputs show only when they are read, such as the key that a kubeconfig names.
       const onRead = (path: unknown): void => void inputs.push({ path: String(path) });
       userFileReads.subscribe(onRead);
-      const commandContext = contextOf(name, args, context, inputs);
+      const outputErrors: unknown[] = [];
+      const commandContext = contextOf(name, args, context, inputs, outputErrors);
       commandContext.log.info('command started', { command: commandText(context.argv), version: context.version });
       let unused = [
         ...foreignTexts(name, foreign, context.presetFlags),
@@ -87,6 +91,7 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
       ];
       try {
         const exitCode = await run(args, commandContext);
+        if (outputErrors.length > 0) throw outputErrors.pop();
         commandContext.log.info('command finished', { exitCode });
         return exitCode;
       } catch (error) {
@@ -95,7 +100,8 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
       } finally {
         userFileReads.unsubscribe(onRead);
         commandContext.progress.hide();
-        for (const text of unused) context.stderr.write(`etcdmark: ${text}\n`);
+        for (const text of unused) commandContext.stderr.write(`etcdmark: ${text}\n`);
+        for (const error of outputErrors) reportError(error, false, context);
       }
     },
   };
@@ -109,6 +115,7 @@ function contextOf(
   args: Values<typeof GLOBAL_OPTIONS>,
   context: CliContext,
   inputs: readonly Input[],
+  outputErrors: unknown[],
 ): CommandContext {
   const { stdout, stderr, env } = context;
   const clock = realClock();
@@ -125,11 +132,11 @@ function contextOf(
     quiet: args.quiet,
     ...(args.verbose ? { log } : {}),
   });
-  const outputTo = (stream: CliContext['stdout']): Output => ({
+  const outputTo = (stream: CliContext['stdout'], clean = (text: string): string => text): Output => ({
     isTTY: stream.isTTY === true,
     write: (text) => {
       progress.hide();
-      stream.write(text);
+      stream.write(clean(text));
     },
   });
   return {
@@ -138,10 +145,18 @@ function contextOf(
     log,
     progress,
     stdout: outputTo(stdout),
-    stderr: outputTo(stderr),
+    // Messages quote paths and other text from outside.
+    stderr: outputTo(stderr, (text) => text.split('\n').map(printable).join('\n')),
     save: async (flag, path, text) => {
       assertNoInput(flag, path, inputs);
       await writeNewFile(flag, path, text, 'force' in args && args.force === true);
+    },
+    tryOutput: async (writeOutput) => {
+      try {
+        await writeOutput();
+      } catch (error) {
+        if (outputErrors.every((other) => errorMessage(other) !== errorMessage(error))) outputErrors.push(error);
+      }
     },
     textOptions: { color, width: stdout.columns ?? DEFAULT_WIDTH },
   };

@@ -1,5 +1,6 @@
 /** How commands hand a result to the user. */
 import { dirname, join, relative } from 'node:path';
+import { printable } from '../report/formats/characters.ts';
 import { answered, render, renderJUnit, type Format, type RenderOptions, type Result } from '../report/index.ts';
 import { runDirectoriesIn } from '../store/read-result.ts';
 import { toggle } from '../tasks/options.ts';
@@ -47,15 +48,18 @@ export async function print(
 export async function saveReports(
   result: Result,
   { junit, markdown, report }: Readonly<Partial<Record<'junit' | 'markdown' | 'report', string | undefined>>>,
-  { save, progress }: CommandContext,
+  { save, tryOutput, progress }: CommandContext,
   directory?: string,
 ): Promise<void> {
-  if (junit !== undefined) await save('--junit', junit, renderJUnit(result));
-  if (markdown !== undefined) await save('--markdown', markdown, await render(result, 'markdown'));
+  if (junit !== undefined) await tryOutput(() => save('--junit', junit, renderJUnit(result)));
+  if (markdown !== undefined)
+    await tryOutput(async () => save('--markdown', markdown, await render(result, 'markdown')));
   if (report === undefined) return;
-  const links = await linksToRuns(result, directory, report);
-  await save('--report', report, await render(result, 'html', { links }));
-  progress.note(`wrote ${report}`);
+  await tryOutput(async () => {
+    const links = await linksToRuns(result, directory, report);
+    await save('--report', report, await render(result, 'html', { links }));
+    progress.note(`wrote ${report}`);
+  });
 }
 
 /** The addresses of the pages in the directory of an assessment, as seen from the file `page`. */
@@ -69,12 +73,24 @@ export async function linksToRuns({ kind }: Result, directory: string | undefine
 export async function printOrSave(
   result: Result,
   { json, format, output }: { json: boolean; format: Format; output: string | undefined },
-  { stdout, stderr, textOptions, save }: CommandContext,
+  { stdout, stderr, textOptions, save, tryOutput }: CommandContext,
   options: RenderOptions = {},
 ): Promise<void> {
   const color = textOptions.color && output === undefined;
   const text = json ? jsonText(answered(result)) : await render(result, format, { ...textOptions, color, ...options });
   if (output === undefined) return void stdout.write(text);
-  await save('--output', output, text);
-  stderr.write(`wrote ${output}\n`);
+  await tryOutput(async () => {
+    await save('--output', output, text);
+    stderr.write(`wrote ${output}\n`);
+  });
+}
+
+/** Tells where an output is, unless stdout is JSON. */
+export function printPath(
+  label: string,
+  path: string,
+  { json }: { readonly json: boolean },
+  { stdout }: CommandContext,
+): void {
+  if (!json) stdout.write(`${label}: ${printable(path)}\n`);
 }

@@ -3,7 +3,8 @@
  * they are checked like typed ones, and the command line in a report contains them.
  */
 import { nearest, UsageError } from '../../common/base/errors.ts';
-import { parseYaml } from '../../common/platform/user-file.ts';
+import { mayBeThousands } from '../../common/base/units.ts';
+import { parseYamlAsText } from '../../common/platform/user-file.ts';
 import { isPositional, type Option, type OptionTable } from '../tasks/options.ts';
 import { splitFlag } from './command-line.ts';
 import { isRecord } from '../workload/parameters.ts';
@@ -61,7 +62,9 @@ export function settingsOf(input: SettingsInput): readonly Setting[] {
     const name = flag.slice(2);
     const variable = variableOf(name);
     const ifShared = <T>(value: T): T | undefined =>
-      option.isUnshared || (typeof value === 'string' && option.isForOthers?.(value)) ? undefined : value;
+      option.isUnshared || (typeof value === 'string' && Number.isNaN(Number(value)) && option.isForOthers?.(value))
+        ? undefined
+        : value;
     const text = ifShared(env[variable]);
     if (text === '') return [];
     const places = [
@@ -73,7 +76,9 @@ export function settingsOf(input: SettingsInput): readonly Setting[] {
     for (const [source, written] of places) {
       if (written === null) onEmpty?.(name);
       if (written === undefined || written === null) continue;
-      const texts = textsOf(option, written);
+      const texts = textsOf(option, written).map((one) =>
+        source === SETTINGS_FILE ? withPlainNumber(option, one) : one,
+      );
       const taken = settings.map(({ key }) => key);
       const own = texts.map((one) => ({ key: keyOf(flag, one), flag, source, word: `${flag}=${one}` }));
       settings.push(...own.filter(({ key }) => !taken.includes(key)));
@@ -94,6 +99,27 @@ function textsOf({ flag, isList, placeholder = '' }: Option, written: unknown): 
   const values: readonly unknown[] = (isList ?? takesCommas) && Array.isArray(written) ? written : [written];
   const texts = values.map((one) => textOf(one, flag.slice(2)));
   return takesCommas && isList !== true ? [texts.join(',')] : texts;
+}
+
+/** The lists of NAME=VALUE whose values are quantities. */
+const QUANTITY_LISTS = ['--set', '--limit', '--what-if'];
+
+/** YAML has notations for numbers that the command line lacks, such as `1e3` and `0x10`. Options that take text keep theirs. */
+function withPlainNumber(option: Option, text: string): string {
+  const start = QUANTITY_LISTS.includes(option.flag) ? text.indexOf('=') + 1 : 0;
+  const digits = text.slice(start);
+  if (!/^[-+.\d]/.test(digits) || mayBeThousands(digits) || !Number.isFinite(Number(digits))) return text;
+  const plain = text.slice(0, start) + String(Number(digits));
+  return plain !== text && (start > 0 || takesNumber(option, plain)) ? plain : text;
+}
+
+function takesNumber({ read }: Option, text: string): boolean {
+  try {
+    return typeof read([text]) === 'number';
+  } catch {
+    // The command reports the wrong value, as it was written.
+    return false;
+  }
 }
 
 /** Each name of these lists is a setting of its own: `--set jobs=50` replaces `jobs`, and leaves the other parameters. */
@@ -130,7 +156,7 @@ function assertVariables(env: SettingsInput['env'], known: readonly string[]): v
 }
 
 function parseFile(text: string): Readonly<Record<string, unknown>> {
-  const parsed = parseYaml(text, SETTINGS_FILE);
+  const parsed = parseYamlAsText(text, SETTINGS_FILE);
   if (parsed === null) return {};
   if (!isRecord(parsed))
     throw new UsageError(`${SETTINGS_FILE}: write options as 'name: value', such as 'duration: 30s'`);
@@ -145,6 +171,6 @@ function assertKnown(name: string, known: readonly string[], where: string): voi
 }
 
 function textOf(value: unknown, name: string): string {
-  if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return String(value);
+  if (typeof value === 'string') return value;
   throw new UsageError(`${SETTINGS_FILE}: ${name} needs a single value`);
 }

@@ -7,6 +7,7 @@ import { assertJsonWithinLimits } from '../../common/platform/user-file.ts';
 import type { FioJob } from '../judge/disk/fio.ts';
 import { percentileMs, type FioTimes } from '../judge/disk/fio-times.ts';
 import { objectEnd } from '../results/run/parse.ts';
+import { countSyncs, workloadsOfText } from './fio-text-workload.ts';
 import { FIO_MARK, otherToolText } from './other-tools.ts';
 
 type Refuse = (why: string) => never;
@@ -135,6 +136,7 @@ const JobSchema = z.object({
   hostname: z.string().optional(),
   error: z.int().default(0),
   'job options': OptionsSchema,
+  iodepth_level: z.object({ 1: amount.optional() }).optional(),
   write: z
     .object({
       total_ios: count,
@@ -160,7 +162,7 @@ function jobsOfJson(document: unknown, refuse: Refuse): FioJob[] {
   const jobs = data.jobs ?? data.client_stats?.filter(({ jobname }) => jobname !== 'All clients') ?? [];
   // A version of fio writes `sync` for every job or for none.
   if (new Set(jobs.map(({ sync }) => sync === undefined)).size !== 1) refuse(CUT_OFF);
-  return jobs.map(({ jobname, hostname, error, write, sync, 'job options': own }): FioJob => {
+  return jobs.map(({ jobname, hostname, error, write, sync, 'job options': own, iodepth_level: depths }): FioJob => {
     const name = hostname === undefined ? jobname : `${jobname} on ${hostname}`;
     const job = { name, version: data['fio version'], error, durationMs: write?.runtime };
     const syncs = timesOfJson(sync?.lat_ns, refuse);
@@ -172,6 +174,7 @@ function jobsOfJson(document: unknown, refuse: Refuse): FioJob[] {
     const samples = sync?.lat_ns.N ?? (sync?.total_ios || Math.floor(writes / writesPerSync));
     // A switch without a value is on.
     const switches = ['direct', 'buffered', 'sync'].map((key) => `${key}=${String(option(key)) || 1}`);
+    const pattern = option('rw') ?? option('readwrite');
     return {
       ...job,
       samples: samples || undefined,
@@ -179,6 +182,13 @@ function jobsOfJson(document: unknown, refuse: Refuse): FioJob[] {
       writes: writesOf(timesOfJson(write?.lat_ns, refuse), timesOfJson(write?.clat_ns, refuse)),
       bytesPerWrite: bytes / writes || undefined,
       isUnbuffered: UNBUFFERED.test(switches.join(' ')),
+      workload: {
+        bytesPerSync: samples > 0 ? bytes / samples : undefined,
+        // A colon adds an offset modifier, as in `write:4k`.
+        pattern: typeof pattern === 'string' ? pattern.split(':')[0]!.toLowerCase() : undefined,
+        unqueuedShare: depths?.[1] === undefined ? undefined : depths[1] / 100,
+        writers: Number(option('numjobs')) || undefined,
+      },
     };
   });
 }
@@ -196,7 +206,9 @@ function jobsOfText(text: string, refuse: Refuse): FioJob[] {
   const version = /\bfio-\d+\.[\w.-]+/.exec(text)?.[0] ?? 'fio';
   // The text names no options, but people paste their command with it.
   const isUnbuffered = UNBUFFERED.test(text);
-  const jobs = text.split(/^(?=.*\(groupid=)/m).flatMap((part): FioJob[] => {
+  const parts = text.split(/^(?=.*\(groupid=)/m);
+  const workloads = workloadsOfText(parts);
+  const jobs = parts.flatMap((part, partIndex): FioJob[] => {
     const header = /^(.*): \(groupid=\d+, jobs=\d+\): err= *(-?\d+)/.exec(part);
     if (header === null && part.includes('(groupid=')) refuse(CUT_OFF);
     const job = { name: header?.[1]!.trim() ?? 'unnamed', version, error: Number(header?.[2] ?? 0), isUnbuffered };
@@ -209,7 +221,9 @@ function jobsOfText(text: string, refuse: Refuse): FioJob[] {
         ? { ...job, ...writesOfText(blocks[i - 1] ?? '', refuse), ...syncsOfText(block, refuse) }
         : [],
     );
-    if (ofSyncs.length > 0 || header === null) return ofSyncs;
+    // Any further block is a quote, or an excerpt of another run.
+    if (ofSyncs.length > 0 || header === null)
+      return ofSyncs.map((one, i) => (i === 0 ? { ...one, workload: workloads[partIndex]! } : one));
     return part.includes('IO depths') && !part.includes('sync_file_range:') ? [job] : refuse(CUT_OFF);
   });
   // fio names all jobs before it starts. With --group_reporting fewer have results, so its last lines tell too.
@@ -218,11 +232,9 @@ function jobsOfText(text: string, refuse: Refuse): FioJob[] {
 }
 
 function syncsOfText(block: string, refuse: Refuse): Pick<FioJob, 'syncs' | 'samples'> {
-  // fio counts fsync as the fourth total. Its count of fdatasync ends up as the first of `short`.
-  const [, fsyncs, fdatasyncs] = /issued rwts: total=\d+,\d+,\d+,(\d+),? short=(\d+),/.exec(block) ?? [];
   return {
     syncs: timesOfText('sync', block, refuse) ?? refuse(CUT_OFF),
-    samples: Number(fsyncs) || Number(fdatasyncs) || undefined,
+    samples: countSyncs(block),
   };
 }
 

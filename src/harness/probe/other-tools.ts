@@ -22,6 +22,17 @@ const TOOLS: readonly (readonly [mark: RegExp, name: string, instead: string])[]
     'Troubleshoot',
     `it has no count of the syncs, so ${PROBE}`,
   ],
+  [
+    /Compare file sync methods using|\b(?:open_(?:data)?sync|fdatasync|fsync) +[\d.]+ ops\/sec/i,
+    'pg_test_fsync',
+    `it has averages but no p99 of the syncs, so ${PROBE}`,
+  ],
+  [
+    // kbench spells it "Comparsion".
+    /\bFIO Benchmark (?:Compar\w+ )?Summary\s+For:|\b(?:IOPS|Latency in ns) \(Read\/Write\)/i,
+    'kbench',
+    `it has no p99 of the syncs, so ${PROBE}`,
+  ],
   [FIO_MARK, 'fio', 'use etcdmark probe --from-fio'],
 ];
 

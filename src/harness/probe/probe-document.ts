@@ -14,7 +14,8 @@ export interface Outcome extends Pick<Observations, 'cpuWaitShare' | 'stolenShar
   readonly longestSync?: Probe['longestSync'];
 }
 
-interface DocumentParts extends ProbeSetup, Outcome, Pick<Observations, 'clockStepUs' | 'countsFlushes' | 'before'> {
+interface DocumentParts
+  extends ProbeSetup, Outcome, Pick<Observations, 'clockStepUs' | 'countsFlushes' | 'before' | 'cpuUse'> {
   readonly startedAt: string;
   readonly freeBytes: number;
   /** What etcd can have of the volume. */

@@ -10,6 +10,7 @@ import { attempt, type Tree } from '../host/tree.ts';
 import type { MeasuredProbe } from '../judge/index.ts';
 import { shareOfTime, sum } from '../results/stats/index.ts';
 import type { Latency, Probe } from '../results/run/index.ts';
+import { watchCpuUse } from './cpu-use.ts';
 import { explainFailure } from './failure.ts';
 import { measure, type Measurement } from './load/measurement.ts';
 import { workerRunner, type WorkerRunner } from './load/worker-runner.ts';
@@ -51,6 +52,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
     const before = await otherLoad(tree, names, clock, watchBeforeMs);
     const countersBefore = diskCounters(tree, names);
     const writesBefore = processWrites(tree);
+    const readCpuUse = watchCpuUse(tree, clock);
     const runner = environment.runner ?? workerRunner(disk);
     const probeOf = (outcome: Outcome): MeasuredProbe =>
       probeDocument({
@@ -58,6 +60,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
         ...outcome,
         startedAt,
         before,
+        cpuUse: readCpuUse(),
         during: countersBetween(countersBefore, diskCounters(tree, names)),
         countsFlushes: Boolean(countersBefore?.flushes),
         writers: otherWriters(writesBefore, processWrites(tree), process.pid),

@@ -33,7 +33,7 @@ function reasonOf(result: Result): string {
     case 'run':
       return runReason(result);
     case 'disk-comparison':
-      return runReason(worstFirst(result.disks)[0]!.run);
+      return result.notMeasured && result.verdict !== 'fail' ? 'partial' : runReason(worstFirst(result.disks)[0]!.run);
     case 'assessment': {
       const { metric } = result.decision ?? assessmentDecision(result.runs);
       return metric.startsWith('disk.') ? probeReason(result.runs[0]!.disk!) : metric;

@@ -19,6 +19,8 @@ export const RESULT_SCHEMAS = {
   'disk-comparison': documentOf('disk-comparison', {
     verdict,
     disks: listOf(documents.DiskResultSchema, 1),
+    /** The models that an interruption left without a run. */
+    notMeasured: texts.optional(),
     plan: PlanSchema.optional(),
   }),
   probes: documents.ProbesSchema,

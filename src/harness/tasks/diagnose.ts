@@ -77,6 +77,8 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
       else parts[0] = { ...parts[0], gaps: [...(parts[0].gaps ?? []), gap] };
     }
   }
+  if (signal.aborted && parts.every(({ gaps = [] }) => gaps.length === 0))
+    parts[0] = { ...parts[0]!, gaps: [{ text: 'the diagnosis was interrupted', next: 'Run it again' }] };
   const about = { partial: signal.aborted, command: commandText(argv), environment: environmentOf(version) };
   return diagnose(parts, facts, about, limitsOf(args));
 }

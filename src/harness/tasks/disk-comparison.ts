@@ -51,8 +51,15 @@ async function compare(
     if (run !== undefined) disks.push(diskResult(each.diskModel, run));
   }
   if (disks.length === 0) signal.throwIfAborted();
+  return diskComparison(disks, models.slice(disks.length));
+}
+
+/** A comparison cannot pass while some of its models are `notMeasured`. */
+export function diskComparison(disks: DiskResult[], notMeasured: string[]): ResultOf<'disk-comparison'> {
   const verdict = worstVerdict(disks.map((disk) => disk.verdict));
-  return { schemaVersion: 1, kind: 'disk-comparison', verdict, disks, plan: planFor(disks) };
+  const measured = { schemaVersion: 1, kind: 'disk-comparison', verdict, disks, plan: planFor(disks) } as const;
+  if (notMeasured.length === 0) return measured;
+  return { ...measured, verdict: worstVerdict([verdict, 'inconclusive']), notMeasured };
 }
 
 /** The order for this load, among the disks on which it did not fail. */

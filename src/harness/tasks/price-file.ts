@@ -7,12 +7,14 @@ import { isModelFile } from '../../common/disk-models/model-file.ts';
 import { readUserYaml } from '../../common/platform/user-file.ts';
 import { countOf } from '../results/run/index.ts';
 
-/** The reader leaves `1.125` as text, because in a count it could mean thousands. */
-const written = z
-  .string()
-  .regex(/^\d+\.\d+$/)
-  .transform(Number);
-const amount = z.union([z.number().nonnegative(), written], 'write a number such as 0.08').optional();
+const AMOUNT_HINT = 'write a number such as 0.08';
+
+/** The reader leaves numbers as text, so that a date such as `2026.10` stays whole. */
+const amount = z
+  .string(AMOUNT_HINT)
+  .regex(/^\+?(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?$/i, AMOUNT_HINT)
+  .transform(Number)
+  .optional();
 
 const PriceSchema = z
   .strictObject({ perVolume: amount, perGiB: amount, perIops: amount, perMiBPerS: amount })
@@ -21,7 +23,7 @@ const PriceSchema = z
 const PriceFileSchema = z.strictObject({
   currency: z.string().min(1).default('USD'),
   region: z.string().nullish(),
-  asOf: z.union([z.string(), z.number().transform(String)]).nullish(),
+  asOf: z.string().nullish(),
   disks: z.record(z.string(), PriceSchema),
 });
 

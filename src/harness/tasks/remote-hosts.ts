@@ -96,9 +96,17 @@ export async function startOnHosts(
   return { agents: agents.sort(inOrder), failed: failed.sort(inOrder), close };
 }
 
+/** Splits at commas and white space. The list may be the text of a file, with comments from # to the end of a line. */
+function splitNames(list: string): string[] {
+  return list
+    .replaceAll(/#.*/g, '')
+    .trim()
+    .split(/\s*,\s*|\s+/);
+}
+
 function hostsOf(list: string | undefined): string[] {
   if (list === undefined) throw new UsageError('name the hosts with --hosts node-1,node-2,node-3, or add --kubernetes');
-  const hosts = list.trim().split(/\s*,\s*|\s+/);
+  const hosts = splitNames(list);
   if (hosts.includes('')) throw new UsageError('--hosts has an empty name: write --hosts node-1,node-2,node-3');
   const twice = hosts.find((host, i) => hosts.indexOf(host) !== i);
   if (twice !== undefined) throw new UsageError(`--hosts names ${twice} twice: remove one of them`);
@@ -113,7 +121,7 @@ const USUAL_VOLUME_GIB = 8;
 const CLASS_NAME = /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/;
 
 function classNames(texts: readonly string[]): readonly string[] {
-  const names = texts.flatMap((list) => list.trim().split(/\s*,\s*|\s+/));
+  const names = texts.flatMap(splitNames);
   const wrong = names.find((name) => !CLASS_NAME.test(name));
   if (wrong !== undefined) {
     throw new UsageError(

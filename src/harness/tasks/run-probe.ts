@@ -22,7 +22,9 @@ export async function runProbe(
     ...environment,
     onPartial: onPartial && ((soFar) => onPartial(probeResult(soFar))),
   });
-  return probeResult(measured);
+  // The signal can also arrive in a step after the judged one.
+  const isInterrupted = environment.signal?.aborted === true;
+  return probeResult(isInterrupted ? { ...measured, document: { ...measured.document, partial: true } } : measured);
 }
 
 /**

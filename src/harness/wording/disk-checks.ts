@@ -53,6 +53,7 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   'no-flush': ['syncs do not flush the disk’s cache', NO_CACHE],
   'coarse-clock': ['the clock of this machine is too coarse', 'Use a finer clock source.'],
   unfinished: ['the probe had not ended', 'Probe again.'],
+  interrupted: ['the test was interrupted', 'Run the command again, and let it finish.'],
   'cpu-wait': ['the CPU was busy', 'Stop other work on this machine, then probe again.'],
   'steal-time': ['the host took CPU time from this machine', DEDICATED_CPUS],
   'live-etcd-stalled': [
@@ -64,6 +65,10 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
     'To see whether it still does, run etcdmark diagnose.',
   ],
   'fio-failed': ['fio ended with an error'],
+  'fio-unlike-wal': [
+    'the job does not resemble etcd’s WAL',
+    'Run etcdmark probe on that disk, or run this in a directory on it: fio --name=etcd-test --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m --unlink=1',
+  ],
   'fio-in-memory': [
     'no disk syncs so fast',
     'The syncs stayed in memory. Run fio with --directory on the disk for etcd, without --direct and --sync.',

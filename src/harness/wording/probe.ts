@@ -5,6 +5,7 @@ import { type JudgedProbe, type MeasuredProbe, THOROUGH_S } from '../judge/disk/
 import type { Unsafe } from '../judge/disk/shapes.ts';
 import type { Observations, ProbeWarning } from '../judge/disk/warnings.ts';
 import {
+  countOf,
   formatBytes,
   formatCount,
   formatMs,
@@ -19,6 +20,11 @@ import { worded, type Wording } from './wording.ts';
 
 export function untestedText(directory: string): string {
   return `Commits and rare stalls were not tested. To test them: etcdmark probe ${directory}`;
+}
+
+/** `steps` are what the command would have measured after a probe. */
+export function notMeasuredText(steps: readonly string[]): string {
+  return `The command was interrupted. Not measured: ${steps.join(', ')}.`;
 }
 
 export function nextAfterPass(
@@ -77,6 +83,9 @@ const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning
       `Before the probe, the disk was already ${formatShare(before!.busyShare)} busy with ${formatNumber(before!.writesPerS)} writes/s. The result includes that load.`,
     unfinished: ({ unfinishedStep }) =>
       `This was stored while the probe went on. It has only the syncs of this step: ${unfinishedStep}.`,
+    interrupted: () => 'The figures cover only the time before the interruption.',
+    'cpu-saturated': ({ cpuUse }) =>
+      `The host was saturated: other processes used ${formatNumber(cpuUse!.otherCpus)} of ${countOf(cpuUse!.allCpus, 'CPU')}. This can slow down syncs, so confirm a bad result on an idle host.`,
     'cpu-wait': (seen) => `${waited(seen)}, so the disk is faster than measured.`,
     'some-cpu-wait': (seen) => `${waited(seen)}, too little to explain the slow syncs.`,
     'steal-time': ({ stolenShare }) =>

@@ -17,8 +17,10 @@ describe('a file of a user', () => {
   });
 
   it('has each key once in a mapping', () => {
-    expect(() => parseYaml('a:\n  b: 1\n  b: 2', 'x.yaml')).toThrow('keys must be unique at line 3, column 3');
-    expect(() => parseYaml('- { b: 1, "b": 2 }', 'x.yaml')).toThrow('keys must be unique at line 1, column 11');
+    expect(() => parseYaml('a:\n  b: 1\n  b: 2', 'x.yaml')).toThrow(
+      'the key "b" at line 3, column 3 is already set at line 2: merge the two entries, or remove one',
+    );
+    expect(() => parseYaml('- { b: 1, "b": 2 }', 'x.yaml')).toThrow('the key "b" at line 1, column 11');
     expect(parseYaml('a: { a: 1 }\nb: { a: 2 }', 'x.yaml')).toEqual({ a: { a: 1 }, b: { a: 2 } });
   });
 

@@ -116,6 +116,7 @@ describe('probe', () => {
     const outcome = await running;
     expect(outcome.exitCode).toBe(130);
     expect(parseProbe(outcome.stdout, 'stdout').partial).toBe(true);
+    expect(parseProbe(outcome.stdout, 'stdout').verdict).not.toBe('pass');
     expect(readdirSync(path)).toEqual([]);
   });
 });

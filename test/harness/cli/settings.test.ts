@@ -46,6 +46,23 @@ run:
     expect(words('run', { env, fileText, argv })).toEqual(['--duration=5s', '--label=zone=a']);
   });
 
+  it('keep the text of values that YAML would convert', () => {
+    const fileText = 'label: { build: 0123, version: 1.10, commit: 1e5, 010: True }\noutput: 2026.10\nprefix: 0x10';
+    expect(words('run', { fileText }).toSorted()).toEqual([
+      '--label=010=True',
+      '--label=build=0123',
+      '--label=commit=1e5',
+      '--label=version=1.10',
+      '--output=2026.10',
+      '--prefix=0x10',
+    ]);
+  });
+
+  it('accept the number notations of YAML for numeric options', () => {
+    const fileText = 'seed: 0x10\nmembers: 3.0\nset: { jobs: 1e3 }';
+    expect(words('run', { fileText }).toSorted()).toEqual(['--members=3', '--seed=16', '--set=jobs=1000']);
+  });
+
   it('are replaced name by name in a list of names', () => {
     const fileText = 'set: { a: 1, b: 1, c: 1, d: 1 }\nplan:\n  set: { a: 2, b: 2, c: 2 }';
     const given = { fileText, env: { ETCDMARK_SET: 'b=3' }, argv: ['--set', 'a=4'] };

@@ -19,6 +19,7 @@ const verdicts = (text: string): string[] => judged(text).map(({ verdict }) => v
 
 it.each([
   ['two-jobs.json', 99, /✓ \S+ job 1 \(ssd\).* 2.87 ms.*✗ \S+ job 2 \(hdd\).* 205 ms/],
+  ['wal-and-bulk.txt', 0, /job 1 \(wal\) passes fio’s test.* 1.43 ms.*Job 'bulk' is not judged/],
   ['in-memory.json', 3, /no disk syncs so fast/],
   ['job-failed.json', 3, /error 28 \(no space left\)/],
   ['near-limit.json', 3, /too close to .* 9.2 ms/],
@@ -67,10 +68,47 @@ it.each([
   ['etcdctl check perf', 'PASS: Throughput is 150 writes/s'],
   ['etcdctl endpoint status', '10.0.0.1:2379, 8e9e05c52164694d, 3.5.21, 20 kB, true, false, 2, 4, 4,'],
   ['dd', '512000 bytes (512 kB, 500 KiB) copied, 1.2 s, 427 kB/s'],
+  ['pg_test_fsync', 'Compare file sync methods using one 8kB write:'],
+  ['pg_test_fsync', '        fdatasync       2217.252 ops/sec     451 usecs/op'],
+  ['kbench', 'FIO Benchmark Summary\nFor: test_device'],
+  ['kbench', 'Latency in ns (Read/Write)\n  Random:  97222 / 44548'],
   ['ioping', '4 KiB <<< . (ext4 /dev/sda1): request=1 time=412.3 us (warmup)'],
   ['Troubleshoot', 'Write latency is high. p99 target >= 10ms'],
 ])('says what to run instead of %s', (name, output) => {
   expect(() => judged(`Our result:\n${output}\n`)).toThrow(new RegExp(`is the output of ${name}: .*run etcdmark`));
+});
+
+it('gives no verdict on a throughput test, and names a job that would', () => {
+  const bulk = read('wal-and-bulk.txt').replace(/^wal: \(groupid[^]*?(?=^bulk)/m, '');
+  const [probe, ...others] = judged(bulk);
+  expect([probe!.verdict, probe!.checks![0]!.doubt, others]).toEqual(['inconclusive', 'fio-unlike-wal', []]);
+  expect(probe!.next).toContain('--fdatasync=1 --bs=2300');
+});
+
+it.each([
+  ['large writes', '21.0MiB/', '9.8GiB/', 'per sync'],
+  ['rare syncs', 'short=10029', 'short=100', 'per sync'],
+  ['random writes', 'rw=write', 'rw=randwrite', 'rw=randwrite'],
+  ['a deep queue', /IO depths +: 1=[\d.]+%/, 'IO depths    : 1=0.1%', 'I/O depth'],
+  ['many writers', 'jobs=1)', 'jobs=8)', '8 parallel writers'],
+])('does not fail a disk on text with %s', (_, from, to, reason) => {
+  expect(verdicts(read('text-msec.txt'))).toEqual(['fail']);
+  const [probe] = judged(read('text-msec.txt').replace(from, to));
+  expect(probe!.verdict).toBe('inconclusive');
+  expect(probe!.warnings.find(({ code }) => code === 'fio-not-judged')!.text).toContain(reason);
+});
+
+it.each([
+  ['random writes', '"rw" : "write"', '"rw" : "randwrite"'],
+  ['many writers', '"rw" : "write"', '"numjobs" : "8"'],
+  ['large writes', /"io_bytes" : [1-9]\d*/g, '"io_bytes" : 10737418240'],
+])('neither passes nor fails a disk on JSON with %s', (_, from, to) => {
+  expect(verdicts(read('two-jobs.json').replace(from, to))).toEqual(['inconclusive', 'inconclusive']);
+});
+
+it('does not let one file stand for another that has no job like the WAL', () => {
+  const random = read('text-msec.txt').replace('rw=write', 'rw=randwrite');
+  expect(verdicts(`==> a <==\n${read('with-a-sentence.txt')}\n==> b <==\n${random}`)).toEqual(['pass', 'inconclusive']);
 });
 
 it('reads standard input', async () => {

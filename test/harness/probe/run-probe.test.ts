@@ -82,7 +82,7 @@ describe('a probe', () => {
     let steps = 0;
     const runner = simulatedRunner(() => (++steps === 2500 && controller.abort(), 1));
     const result = await probe({}, { runner, signal: controller.signal });
-    expect(result.partial).toBe(true);
+    expect(result).toMatchObject({ partial: true, verdict: 'inconclusive' });
     expect(probeVerdictLine(result)).toContain('cut short');
     expect(readdirSync(directory)).toEqual([]);
   });

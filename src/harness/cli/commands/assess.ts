@@ -1,13 +1,22 @@
 /** `etcdmark assess`: probes the disk, drives the most demanding profiles against a target, and writes one report. */
 import { dirname } from 'node:path';
 import { EXIT } from '../../../common/platform/process.ts';
-import type { ResultOf } from '../../report/index.ts';
+import { markInterrupted } from '../../assemble/probe.ts';
+import { answered, type ResultOf } from '../../report/index.ts';
 import type { Probe } from '../../results/run/index.ts';
 import { writeAssessmentDirectory } from '../../store/run-directory.ts';
 import { ASSESS_OPTIONS, assessTask } from '../../tasks/assess.ts';
 import { assertSpaceLasted } from '../../tasks/load-options.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import {
+  DETAILS_OPTION,
+  extentOf,
+  OWN_REPORT_OPTION,
+  print,
+  printPath,
+  OWN_CI_OPTIONS,
+  saveReports,
+} from '../print.ts';
 import { probeKeeper } from '../probe-keeper.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -23,7 +32,7 @@ export const assessCommand = defineCommand({
   options: { ...ASSESS_OPTIONS, details: DETAILS_OPTION, report: OWN_REPORT_OPTION, ...OWN_CI_OPTIONS },
   common: ['--etcd', '--endpoints', '--plan', '--require-mount', '--details', '--report', '--output'],
   run: async (args, context) => {
-    const { stdout, signal, log } = context;
+    const { signal, log } = context;
     const keeper = probeKeeper(context);
     let disk: Probe | undefined;
     let soFar: ResultOf<'assessment'> | undefined;
@@ -31,12 +40,17 @@ export const assessCommand = defineCommand({
       await keeper.end(disk === undefined ? [] : [disk]);
       // Printed before it is stored, because the disk may be full by now.
       await print(assessment, args, context, extentOf(args));
-      const report = await writeAssessmentDirectory(assessment, args.output);
-      log.info('stored the runs', { report });
-      if (!args.json) stdout.write(`\nReport: ${report}\n`);
-      await saveReports(assessment, args, context, dirname(report));
+      let directory: string | undefined;
+      await context.tryOutput(async () => {
+        const report = await writeAssessmentDirectory(assessment, args.output);
+        log.info('stored the runs', { report });
+        printPath('\nReport', report, args, context);
+        directory = dirname(report);
+      });
+      await saveReports(assessment, args, context, directory);
     };
-    const keepProbe = async (probe: Probe): Promise<void> => {
+    const keepProbe = async (measured: Probe): Promise<void> => {
+      const probe = signal.aborted ? answered(markInterrupted(measured, ['the workloads'])) : measured;
       await print(probe, args, context, extentOf(args));
       await keeper.end([probe], true);
       await saveReports(probe, args, context);

@@ -38,7 +38,8 @@ export const gateCommand = defineCommand({
     const warnings = args.history === undefined ? [] : await checkGateHistory(args.history);
     for (const warning of warnings) context.stderr.write(`etcdmark: ${warning}\n`);
     const record = async (document: GateDocument): Promise<void> => {
-      if (args.history !== undefined) await addToGateHistory(args.history, document);
+      const { history } = args;
+      if (history !== undefined) await context.tryOutput(() => addToGateHistory(history, document));
     };
     if (args.selfTest !== undefined) {
       if (args.bisect)

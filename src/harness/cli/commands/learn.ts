@@ -2,6 +2,7 @@
 import { stringify } from 'yaml';
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
+import { shellWord } from '../../../common/base/shell.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { withoutCache } from '../../cluster/stand-in.ts';
 import { startTarget } from '../../cluster/index.ts';
@@ -10,6 +11,7 @@ import { COUNTERS } from '../../cluster/metrics/names.ts';
 import { fetchMetrics } from '../../cluster/metrics/source.ts';
 import { parseMetrics } from '../../cluster/metrics/text.ts';
 import { learnProfile } from '../../learn/watch-cluster.ts';
+import { printable } from '../../report/formats/characters.ts';
 import { formatBytes } from '../../results/run/index.ts';
 import { parseProfile } from '../../workload/index.ts';
 import { defineCommand, jsonText } from '../command.ts';
@@ -103,11 +105,14 @@ export const learnCommand = defineCommand({
       });
       parseProfile(profile, output);
       const head = `# Learned by etcdmark ${context.version}. It has kinds, numbers, lengths and rates, but no key, name or value.\n`;
-      await context.save('--output', output, head + stringify(profile));
+      const caveat = signal.aborted ? 'The watch was interrupted, so this profile covers only a part of --for.\n' : '';
+      stderr.write(caveat);
+      await context.save('--output', output, head + (caveat && `# ${caveat}`) + stringify(profile));
+      const word = printable(shellWord(output));
       stdout.write(
         json
           ? jsonText(profile)
-          : `Profile: ${output}\n\n  etcdmark run ${output}\n  etcdmark plan --profile ${output}\n`,
+          : `Profile: ${printable(output)}\n\n  etcdmark run ${word}\n  etcdmark plan --profile ${word}\n`,
       );
       return signal.aborted ? EXIT.interrupted : EXIT.done;
     });

@@ -14,6 +14,7 @@ import {
   OWN_REPORT_OPTION,
   print,
   printOrSave,
+  printPath,
   OWN_CI_OPTIONS,
   saveReports,
 } from '../print.ts';
@@ -69,9 +70,12 @@ export const planCommand = defineCommand({
     else stdout.write(planSettingsText(plan, args.format));
     const warning = args.format === 'flags' ? settingsWarning(plan) : undefined;
     if (warning !== undefined) context.stderr.write(`etcdmark: ${warning}\n`);
-    if (args.output !== undefined) {
-      await context.save('--output', args.output, await render(plan, 'html'));
-      if (!args.json) stdout.write(`\nReport: ${args.output}\n`);
+    const { output } = args;
+    if (output !== undefined) {
+      await context.tryOutput(async () => {
+        await context.save('--output', output, await render(plan, 'html'));
+        printPath('\nReport', output, args, context);
+      });
     }
     await saveReports(plan, args, context);
     return EXIT.done;

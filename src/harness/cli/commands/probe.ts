@@ -4,8 +4,11 @@ import { serializeModel } from '../../../common/disk-models/index.ts';
 import { pause } from '../../../common/platform/clock.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { modelFromProbe } from '../../assemble/disk-model.ts';
+import { markInterrupted } from '../../assemble/probe.ts';
+import { attempt } from '../../host/tree.ts';
 import { hostTree, probedDirectory, recordFacts } from '../../probe/index.ts';
-import { faultOf } from '../../results/run/index.ts';
+import { answered } from '../../report/index.ts';
+import { faultOf, type Probe } from '../../results/run/index.ts';
 import { probesOf } from '../../store/bundles.ts';
 import { addToHistory, historyWith } from '../../store/probe-history.ts';
 import { option, text, wholeNumber } from '../../tasks/options.ts';
@@ -55,7 +58,8 @@ export const probeCommand = defineCommand({
   },
   common: ['--duration', '--plan', '--require-mount', '--details', '--report', '--save-model'],
   run: async (args, context) => {
-    const { signal, stderr } = context;
+    const { signal, stderr, tryOutput } = context;
+    const { history: historyDirectory, saveModel } = args;
     const warn = (text: string): void => void stderr.write(`etcdmark: ${text}\n`);
     const paths = probedPaths(args);
     if (args.recordFacts !== undefined) {
@@ -70,7 +74,9 @@ export const probeCommand = defineCommand({
     signal.throwIfAborted();
     const failures: OperationError[] = [];
     const keeper = probeKeeper(context, args.history);
-    const probes = await probeTask(args, context, (error) => failures.push(error), keeper.soFar);
+    const measured = await probeTask(args, context, (error) => failures.push(error), keeper.soFar);
+    const probes =
+      signal.aborted && args.fromFio === undefined ? withInterruption(measured, paths, args.withFio) : measured;
     if (probes.length === 0 && !signal.aborted && failures.length === 1) throw failures[0]!;
     for (const { message } of failures) warn(message);
     if (probes.length === 0) return signal.aborted ? EXIT.interrupted : EXIT.couldNot;
@@ -79,18 +85,34 @@ export const probeCommand = defineCommand({
       if (fault !== undefined) warn(`${probe.path}: ${fault.text}`);
     }
     const result = probesOf(probes);
-    const history = args.history === undefined ? undefined : await historyWith(args.history, probes, warn);
+    let history: Probe[] | undefined;
+    if (historyDirectory !== undefined)
+      await tryOutput(async () => (history = await historyWith(historyDirectory, probes, warn)));
     const extent = args.quiet && !args.details ? { brief: true } : extentOf(args);
     // Printed before it is stored, because the disk may be full by now.
     await print(args.json ? result : { ...result, history }, args, context, extent);
     await keeper.end(args.history === undefined ? probes : []);
-    if (args.history !== undefined) await addToHistory(args.history, probes);
+    if (historyDirectory !== undefined) await tryOutput(() => addToHistory(historyDirectory, probes));
     await saveReports({ ...result, history }, args, context);
-    if (args.saveModel !== undefined) {
-      await context.save('--save-model', args.saveModel, serializeModel(modelFromProbe(probes[0]!, args.saveModel)));
-      if (!args.quiet) stderr.write(`wrote ${args.saveModel}\n`);
+    if (saveModel !== undefined) {
+      await tryOutput(async () => {
+        await context.save('--save-model', saveModel, serializeModel(modelFromProbe(probes[0]!, saveModel)));
+        if (!args.quiet) stderr.write(`wrote ${saveModel}\n`);
+      });
     }
     if (failures.length > 0) return signal.aborted ? EXIT.interrupted : EXIT.couldNot;
     return exitCodeOf(result.verdict, probes.some((probe) => probe.partial === true) || signal.aborted);
   },
 });
+
+/** The last probe names the steps that the interruption prevented. */
+function withInterruption(probes: Probe[], paths: readonly string[], withFio: boolean): Probe[] {
+  const last = probes.at(-1);
+  const notMeasured = [
+    ...paths.filter((path) => !probes.some((probe) => probe.path === attempt(() => probedDirectory(path)))),
+    ...(withFio ? ['the comparison with fio'] : []),
+  ];
+  return last === undefined || notMeasured.length === 0
+    ? probes
+    : probes.with(-1, answered(markInterrupted(last, notMeasured)));
+}

@@ -12,7 +12,15 @@ import { withSnapshot } from '../../tasks/started-members.ts';
 import { withCompaction } from '../../runner/index.ts';
 import { dryRun } from '../../workload/index.ts';
 import { defineCommand, exitCodeOf } from '../command.ts';
-import { DETAILS_OPTION, extentOf, OWN_REPORT_OPTION, print, OWN_CI_OPTIONS, saveReports } from '../print.ts';
+import {
+  DETAILS_OPTION,
+  extentOf,
+  OWN_REPORT_OPTION,
+  print,
+  printPath,
+  OWN_CI_OPTIONS,
+  saveReports,
+} from '../print.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 export const runCommand = defineCommand({
@@ -52,12 +60,13 @@ export const runCommand = defineCommand({
       await print(result, args, context, extentOf(args));
     if (!args.json) stdout.write('\n');
     for (const run of runs) {
-      const { report, directory } = await writeRunDirectory(run, { root: args.output });
-      log.info('stored the run', { report });
-      if (!args.json) stdout.write(`Report: ${report}\n`);
-      if (result.kind !== 'disk-comparison' || run !== runs.at(-1)) continue;
-      const page = await writeComparisonPage(result, directory);
-      if (!args.json) stdout.write(`All disks: ${page}\n`);
+      await context.tryOutput(async () => {
+        const { report, directory } = await writeRunDirectory(run, { root: args.output });
+        log.info('stored the run', { report });
+        printPath('Report', report, args, context);
+        if (result.kind !== 'disk-comparison' || run !== runs.at(-1)) return;
+        printPath('All disks', await writeComparisonPage(result, directory), args, context);
+      });
     }
     await saveReports(result, args, context);
     assertSpaceLasted(runs);

@@ -1,11 +1,12 @@
 /** Judges results of fio by the rules of a probe. */
-import { type Latency, type Probe, worstFirst } from '../../results/run/index.ts';
+import { type Latency, type Probe, VERDICTS, worstFirst } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { heldUpMs, totalMs } from './bounds.ts';
 import { judgeDisk, type Limits, thresholdsFor } from './checks.ts';
 import { highestP99Ms, latencyOfTimes, leastMedianMs, leastSamples, p99Bounds, percentileMs } from './fio-times.ts';
 import { FINEST_SAMPLES, type FioTimes, mostMsOver, withPercentileAt } from './fio-times.ts';
+import { findWalDifference, type FioWorkload } from './fio-workload.ts';
 import { SLOW_SHARE, sureVerdict } from './percentile.ts';
 import type { DiskCheck, Doubt } from './shapes.ts';
 import type { Window } from './windows.ts';
@@ -26,12 +27,13 @@ export interface FioJob {
   readonly bytesPerWrite?: number | undefined;
   /** The output names an option that makes each write wait for the disk. fio's text alone never does. */
   readonly isUnbuffered?: boolean;
+  readonly workload?: FioWorkload;
 }
 
 /** Why results can have no verdict. */
 export type FioObstacle =
   | Ruling<'fio-failed', { job: FioJob }>
-  | Ruling<`fio-${'in-memory' | 'no-count' | 'no-maximum' | 'few-samples' | 'slow-writes' | 'near-limit'}`>;
+  | Ruling<`fio-${'unlike-wal' | 'in-memory' | 'no-count' | 'no-maximum' | 'few-samples' | 'slow-writes' | 'near-limit'}`>;
 
 export interface JudgedFio {
   /** The deciding one first. */
@@ -50,7 +52,17 @@ const CACHED_WRITE = { mostBytes: 65_536, mostMs: 0.2 };
 
 type Budget = NonNullable<Probe['budget']>;
 
-/** Jobs without syncs are load beside the others, so their failure counts for all. */
+/** The jobs that get a result. A job that does not resemble the WAL gets one only if no job does, and that is inconclusive. */
+export function selectFioJobs(jobs: readonly FioJob[]): FioJob[] {
+  const walJobs = jobs.filter(isWalJob);
+  return walJobs.length > 0 ? walJobs : jobs.filter(({ syncs }) => syncs !== undefined);
+}
+
+function isWalJob({ syncs, workload }: FioJob): boolean {
+  return syncs !== undefined && findWalDifference(workload) === undefined;
+}
+
+/** Jobs that do not resemble the WAL are background load, so their failure counts for all. */
 export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget, confidence: number): JudgedFio {
   const { writes, syncs = { percentiles: [] } } = job;
   const samples = job.samples ?? leastSamples(syncs);
@@ -58,21 +70,24 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   const shown = showsWrites ? writes : syncs;
   const writesWaited = writes !== undefined && (showsWrites || (writes.minMs ?? 0) >= budget.p99Ms);
   const longestMs = Math.max(syncs.maxMs ?? 0, writes?.maxMs ?? 0);
-  const failed = [job, ...all.filter((one) => one.syncs === undefined)].find(({ error }) => error !== 0);
-  const obstacle = failed ? ({ id: 'fio-failed', job: failed } as const) : findObstacle(job, syncs, budget, confidence);
-  const doubts: Doubt[] = obstacle
-    ? [{ code: obstacle.id, checks: ['wal-fsync'], rulesOut: ['pass', 'inconclusive'] }]
-    : [];
+  const difference = findWalDifference(job.workload);
+  const failed = [job, ...all.filter((one) => !isWalJob(one))].find(({ error }) => error !== 0);
+  const obstacle: FioObstacle | undefined =
+    (difference && { id: 'fio-unlike-wal' }) ??
+    (failed && { id: 'fio-failed', job: failed }) ??
+    findObstacle(job, syncs, budget, confidence);
+  const rulesOut: Doubt['rulesOut'] = difference ? VERDICTS : ['pass', 'inconclusive'];
+  const doubts: Doubt[] = obstacle ? [{ code: obstacle.id, checks: ['wal-fsync'], rulesOut }] : [];
   // An excerpt has too little to weigh chance, so its percentiles count as they stand. Its obstacle rules out a pass.
   const isExcerpt = job.samples === undefined || syncs.maxMs === undefined;
   const [times, thresholds] = [writesWaited ? writes : syncs, thresholdsFor(budget.p99Ms, budget.source)];
   const windows: Window[] = [
     { walFsyncMs: countable(times, isExcerpt ? FINEST_SAMPLES : samples, budget.p99Ms), doubts },
-    ...(longestMs === 0 ? [] : [{ longestMs: [longestMs, longestMs] as const }]),
+    ...(longestMs === 0 || difference ? [] : [{ longestMs: [longestMs, longestMs] as const }]),
   ];
   const limits = { thresholds, confidence: isExcerpt ? 0 : confidence, isForecast: true };
   const checks = windows.flatMap((window) => judgeDisk([window], limits));
-  if (!isExcerpt) checks.push(...judgeWriteWait(times, samples, job, limits));
+  if (!isExcerpt && !difference) checks.push(...judgeWriteWait(times, samples, job, limits));
   const [low, high] = p99Bounds(shown, samples, confidence);
   const p99IntervalMs: JudgedFio['p99IntervalMs'] = high === Infinity ? null : [low, high];
   // More of fio's samples would tell no more about commits, so the probe decides what they leave open.

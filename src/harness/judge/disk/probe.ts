@@ -53,7 +53,7 @@ export function limitsOf(
 export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   const { document, observations, windows, hasOwnBudget, isLikeFio } = measured;
   const [warnings, unsafe, longestMs] = [
-    probeWarnings(observations),
+    probeWarnings({ ...observations, isInterrupted: document.partial }),
     knownUnsafe(observations),
     longestProbedMs(document),
   ];

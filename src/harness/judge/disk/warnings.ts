@@ -7,6 +7,8 @@ import type { Doubt, Unsafe } from './shapes.ts';
 import { stallLimitMs } from './stalls.ts';
 import { unsafeMount } from './volume.ts';
 
+export type CpuUse = Readonly<Record<'idleCpus' | 'ownCpus' | 'otherCpus' | 'allCpus', number>>;
+
 export interface Observations {
   readonly facts: {
     readonly class: { readonly name: string; readonly storage: string; readonly note?: string };
@@ -21,6 +23,7 @@ export interface Observations {
   readonly samples: number;
   /** The step that still went on when the probe was stored. */
   readonly unfinishedStep?: string;
+  readonly isInterrupted?: boolean | undefined;
   /** Whether the interval of the p99 has an upper bound. */
   readonly bounded: boolean;
   readonly medianUs: number;
@@ -29,6 +32,8 @@ export interface Observations {
   readonly cpuWaitShare: number;
   /** The share of the time that the hypervisor ran other machines on these CPUs. */
   readonly stolenShare: number;
+  /** How the CPUs that the probe may run on were used, on average. Undefined if the kernel does not tell. */
+  readonly cpuUse?: CpuUse | undefined;
   /** The files got their size without fallocate. */
   readonly truncated: boolean;
   readonly platform: string;
@@ -97,6 +102,17 @@ const WARNINGS = {
       before && (before.busyShare > LIMITS.deviceBusy.value || before.writesPerS > LIMITS.deviceWrites.value),
   },
   unfinished: { role, doubt: { checks: OF_TIME, rulesOut: ['pass', 'fail'] }, applies: (seen) => seen.unfinishedStep },
+  // The part that was not measured could have failed any check of time. A failure that is already certain stands.
+  interrupted: {
+    role,
+    doubt: { checks: [...OF_TIME, 'stall'], rulesOut: ['pass', 'inconclusive'] },
+    applies: ({ isInterrupted, unfinishedStep }) => isInterrupted && unfinishedStep === undefined,
+  },
+  // Only the probe's own waits excuse a miss. Whether the storage stack waited for a CPU too is unknown.
+  'cpu-saturated': {
+    role,
+    applies: ({ cpuUse }) => cpuUse && cpuUse.idleCpus < LIMITS.freeCpus.value && cpuUse.otherCpus > cpuUse.ownCpus,
+  },
   'cpu-wait': { role, doubt: NOT_SLOW, applies: ({ cpuWaitShare }) => cpuWaitShare > LIMITS.probeCpuWait.value },
   // Takes the place of `cpu-wait` if the disk fails without those waits too.
   'some-cpu-wait': { role, applies: () => false },

@@ -1,5 +1,6 @@
 /** One profile on several disk models. */
 import { countOf } from '../../results/run/index.ts';
+import { notMeasuredText } from '../../wording/probe.ts';
 import { answer, type Blocks, list, note, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { LOAD_COLUMNS, loadCells } from './assessment.ts';
@@ -9,7 +10,7 @@ import { diskChoice } from './plan-disks.ts';
 import { planSettings } from './plan-settings.ts';
 import { runHeadline } from './run-answer.ts';
 
-export function describeDiskComparison({ verdict, disks, plan }: ResultOf<'disk-comparison'>): Blocks {
+export function describeDiskComparison({ verdict, disks, plan, notMeasured }: ResultOf<'disk-comparison'>): Blocks {
   const passed = disks.filter((disk) => disk.verdict === 'pass').length;
   const neighbour = disks[0]?.run.target.neighbour;
   const isUndecided = disks.every((disk) => disk.verdict === 'inconclusive');
@@ -24,10 +25,10 @@ export function describeDiskComparison({ verdict, disks, plan }: ResultOf<'disk-
     answer({
       subject: 'Disk models compared',
       verdict,
-      text,
+      text: notMeasured ? `${notMeasuredText(notMeasured)} ${text}` : text,
       second: choice && { text: passed === 0 ? `By computation: ${choice.text}` : choice.text },
       figures: choice?.figures ?? [],
-      partial: disks.some(({ run }) => run.partial),
+      partial: notMeasured !== undefined || disks.some(({ run }) => run.partial),
     }),
     list(disks.map((disk) => ({ mark: disk.verdict, title: `${disk.model}:`, text: runHeadline(disk.run) }))),
     table({ columns: ['Disk', 'Verdict', ...LOAD_COLUMNS], rows }),

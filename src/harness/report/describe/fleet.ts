@@ -22,7 +22,7 @@ import {
 import type { ReportOptions } from '../options.ts';
 import { AND, OR, byPercentile, ifKnown, joined, machineFacts, machineText, percentiles, runAgain } from './parts.ts';
 import { describeProbe } from './probe.ts';
-import { probeReasons } from './probe-answer.ts';
+import { probeReasons, saturationText } from './probe-answer.ts';
 import { decidingText, probeSentence, testedText } from './probe-summary.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { settingsSection } from './settings.ts';
@@ -176,7 +176,10 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, writeWaits }: Fl
   for (const { host, probe, warning } of hosts) {
     if (warning !== undefined) warn(`${host}: ${warning}.`);
     if (probe === undefined || probe.verdict === 'pass') continue;
-    reasons.push({ mark: probe.verdict, text: joined([`${host}: ${decidingText(probe)}.`, probe.next], ' ') });
+    reasons.push({
+      mark: probe.verdict,
+      text: joined([`${host}: ${decidingText(probe)}.`, saturationText(probe), probe.next], ' '),
+    });
   }
   const [slowest, fastest] = [writeWaits[0], writeWaits.at(-1)];
   if (slowest !== undefined && fastest !== undefined && slowest.p99Ms > 2 * fastest.p99Ms) {

@@ -51,8 +51,13 @@ export function probeVerdictLine(probe: Probe): string {
   const caveats = probe.warnings
     .filter(({ code }) => ['stall', 'not-linux', 'small-volume'].includes(code))
     .map(({ text }) => text);
-  const notes = joined([...caveats, probe.next], ' ');
+  const notes = joined([...caveats, saturationText(probe), probe.next], ' ');
   return joined([joined(parts, '; '), notes !== '' && notes], '. ');
+}
+
+/** Undefined after a pass, which a busy host can only have made harder. */
+export function saturationText({ verdict, warnings }: Probe): string | undefined {
+  return verdict === 'pass' ? undefined : warnings.find(({ code }) => code === 'cpu-saturated')?.text;
 }
 
 export function intervalText({ p99IntervalMs, confidence }: Probe): string {
@@ -86,8 +91,9 @@ function fioAnswer(probe: Probe): string {
   const [p99Ms, budgetMs] = [probe.walFsyncMs.p99, budgetOf(probe)];
   const side = (p99Ms ?? Infinity) < budgetMs ? 'within' : 'over';
   const noted = probe.warnings.flatMap(({ code, text }) =>
-    ['fio-writes-wait', 'fio-stall'].includes(code) ? text : [],
+    ['fio-writes-wait', 'fio-stall', 'fio-not-judged'].includes(code) ? text : [],
   );
+  if (checksOf(probe)[0].doubt === 'fio-unlike-wal') return noted.join(' ');
   return [`fio measured a p99 of ${formatMs(p99Ms ?? 0)}, ${side} the limit of ${formatMs(budgetMs)}.`, ...noted].join(
     ' ',
   );

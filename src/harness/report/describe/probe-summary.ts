@@ -110,13 +110,13 @@ function rowOf(probe: Probe, check: Check): CheckRow {
 }
 
 /** The other warnings are about the host or the method, and --details has them. */
-const NOTED = ['stall', 'not-linux', 'small-volume', 'missing-path', 'cgroup-limit', 'other-jobs'];
+const NOTED = ['stall', 'not-linux', 'small-volume', 'missing-path', 'cgroup-limit', 'other-jobs', 'not-measured'];
 
 export function probeNotes(probe: Probe): Item[] {
   const { warnings, cause, next, cluster: { peerRttMs = 0, leastWriteMs } = {} } = probe;
   const isNoted = ({ code, rulesOutVerdict, isUnsafe }: Probe['warnings'][number]): boolean =>
     NOTED.includes(code) ||
-    (code === 'steal-time' && probe.verdict !== 'pass') ||
+    (['steal-time', 'cpu-saturated'].includes(code) && probe.verdict !== 'pass') ||
     code.startsWith('fio-') ||
     (rulesOutVerdict ?? isUnsafe ?? false);
   const checks = checksOf(probe);

@@ -11,6 +11,7 @@ import {
   type DataTable,
   folded,
   inShort,
+  type Item,
   list,
   section,
   table,
@@ -19,7 +20,7 @@ import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
 import { historyKey } from '../probe-history.ts';
 import { byPercentile, ifKnown, joined, orDash } from './parts.ts';
-import { probeHeadline } from './probe-answer.ts';
+import { probeHeadline, saturationText } from './probe-answer.ts';
 import { decidingText, testedText } from './probe-summary.ts';
 import { describeProbe, historySection } from './probe.ts';
 import { settingsSection } from './settings.ts';
@@ -59,10 +60,11 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
 }
 
 /** The jobs of one fio file are no alternatives, so the worst of them is the answer. */
-function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'next'> {
+function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'notes' | 'next'> {
   const [best] = disks as [Probe];
   const passed = disks.filter(({ verdict }) => verdict === 'pass').length;
-  const isChoice = passed > 0 && best.recipe !== 'fio';
+  // The disk whose probe was interrupted may be the best.
+  const isChoice = passed > 0 && best.recipe !== 'fio' && !disks.some(({ partial }) => partial);
   const count = `${passed} of ${disks.length} ${passed === 1 ? 'passes' : 'pass'}`;
   const checks = disks.map((probe) => ({
     mark: probe.verdict,
@@ -75,8 +77,27 @@ function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text'
     verdict: isChoice && passed < disks.length ? undefined : worstVerdict(disks.map(({ verdict }) => verdict)),
     text: isChoice ? `Use ${nameOf(best, disks)}: ${count}${passed > 1 ? ', and it is the fastest' : ''}` : count,
     checks,
-    next: [joined([testedText(best), best.next], ' ')].filter(Boolean),
+    notes: perDisk(disks, listCaveats).map((text): Item => ({ mark: 'warning', text })),
+    next: [
+      joined([testedText(best), best.verdict === 'pass' && best.next], ' '),
+      ...perDisk(disks, ({ verdict, next }) => (verdict === 'pass' || next === undefined ? [] : [next])),
+    ].filter(Boolean),
   };
+}
+
+/** What limits the comparison, but does not show in the row of a disk. */
+function listCaveats(probe: Probe): string[] {
+  const skipped = probe.warnings.filter(({ code }) => code === 'not-measured' || code === 'fio-not-judged');
+  return [saturationText(probe) ?? [], skipped.map(({ text }) => text)].flat();
+}
+
+/** Each distinct text once, after the names of its disks unless all disks have it. */
+function perDisk(disks: readonly Probe[], listTexts: (probe: Probe) => string[]): string[] {
+  const names = new Map<string, string[]>();
+  for (const probe of disks) {
+    for (const text of listTexts(probe)) names.set(text, [...(names.get(text) ?? []), nameOf(probe, disks)]);
+  }
+  return [...names].map(([text, own]) => (own.length === disks.length ? text : `${own.join(', ')}: ${text}`));
 }
 
 /** Machines of one kind have the same paths and devices, so the newest probe of one must not stand for another. */

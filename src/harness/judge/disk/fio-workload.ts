@@ -1,0 +1,34 @@
+/** Decides whether a fio job writes the way etcd writes its WAL: one writer that appends a little, syncs, and waits for the sync. */
+import type { Ruling } from '../ruling.ts';
+
+/** How a job wrote. An excerpt of fio's output can lack any of these. */
+export interface FioWorkload {
+  readonly bytesPerSync?: number | undefined;
+  /** fio's option `rw`, such as `write` or `randrw`. */
+  readonly pattern?: string | undefined;
+  /** The share of requests that fio submitted while no other was in flight. */
+  readonly unqueuedShare?: number | undefined;
+  /** fio's option `numjobs`, or the number of jobs that --group_reporting merged. */
+  readonly writers?: number | undefined;
+}
+
+export type WalDifference =
+  | Ruling<'large-syncs', { bytesPerSync: number }>
+  | Ruling<'pattern', { pattern: string }>
+  | Ruling<'queued'>
+  | Ruling<'writers', { writers: number }>;
+
+/** Source: assumed; five times the 8,000 bytes of OpenShift's fio test for etcd. Much larger syncs measure throughput. */
+const MAX_BYTES_PER_SYNC = 40_000;
+
+/** Source: assumed; at an I/O depth of 1 no request is queued, and at any higher depth nearly all are. */
+const MIN_UNQUEUED_SHARE = 0.5;
+
+/** Undefined if the output shows no difference. */
+export function findWalDifference(workload: FioWorkload = {}): WalDifference | undefined {
+  const { bytesPerSync = 0, pattern = 'write', unqueuedShare = 1, writers = 1 } = workload;
+  if (bytesPerSync > MAX_BYTES_PER_SYNC) return { id: 'large-syncs', bytesPerSync };
+  if (pattern !== 'write') return { id: 'pattern', pattern };
+  if (unqueuedShare < MIN_UNQUEUED_SHARE) return { id: 'queued' };
+  return writers > 1 ? { id: 'writers', writers } : undefined;
+}

@@ -1,0 +1,40 @@
+/** What happens when an output fails after the command has checked it, and what the messages about outputs contain. */
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { userFileReads } from '../../../src/common/platform/user-file.ts';
+import { runCli } from '../../support/cli.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'failed-outputs-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+it('writes the other outputs, names each failure, and exits with 1', async () => {
+  const [broken, report] = [join(directory, 'broken'), join(directory, 'probe.html')];
+  const fio = join(import.meta.dirname, '../../golden/fio/fio-3.7.json');
+  // The input is read after the outputs were checked.
+  const breakDirectory = (path: unknown): void => {
+    if (path !== fio) return;
+    rmSync(broken, { recursive: true });
+    writeFileSync(broken, '');
+  };
+  userFileReads.subscribe(breakDirectory);
+  onTestFinished(() => void userFileReads.unsubscribe(breakDirectory));
+  const outputs = ['--history', broken, '--junit', join(broken, 'probe.xml'), '--report', report];
+  const { exitCode, stdout, stderr } = await runCli(['probe', '--from-fio', fio, ...outputs]);
+  expect(stdout).toContain('passes fio’s test');
+  expect(stderr).toMatch(/etcdmark: --history: .*\netcdmark: --junit: /);
+  expect([exitCode, existsSync(report)]).toEqual([1, true]);
+});
+
+it('prints no escape character of a path', async () => {
+  const output = join(directory, '\x1b[31m.json');
+  const { stdout, stderr } = await runCli(['plan', '--nodes', '3', '--disk', 'gp3', '--output', output]);
+  expect(stderr).toContain('gets an HTML page');
+  expect(stdout + stderr).not.toContain('\x1b');
+});
+
+it('takes no comment in --hosts for a host', async () => {
+  const { stderr } = await runCli(['fleet', 'probe', '--hosts', '# control plane\na # control plane\na']);
+  expect(stderr).toContain('--hosts names a twice');
+});

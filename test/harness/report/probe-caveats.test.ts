@@ -1,0 +1,79 @@
+/** Interruptions and busy hosts, in every output of a probe. */
+import { describe, expect, it } from 'vitest';
+import { fleetDocument } from '../../../src/harness/assemble/fleet.ts';
+import { markInterrupted } from '../../../src/harness/assemble/probe.ts';
+import { objection } from '../../../src/harness/judge/disk/stored.ts';
+import { answered, render, renderJUnit, renderText } from '../../../src/harness/report/index.ts';
+import { volumeHistory } from '../../../src/harness/report/probe-history.ts';
+import { probesOf } from '../../../src/harness/store/bundles.ts';
+import { diskComparison } from '../../../src/harness/tasks/disk-comparison.ts';
+import { buildRun } from '../../support/run-builder.ts';
+import { judged, observed } from '../judge/disk/observations.ts';
+import { timed } from '../judge/loaded.ts';
+
+const SLOW = { walFsyncMs: timed(1000, 100, 30) };
+const summary = (result: Parameters<typeof renderText>[0]): string =>
+  renderText(result, { summary: true }).replaceAll(/\s+/g, ' ');
+
+describe('an interruption', () => {
+  it.each([
+    ['during the probe', judged({ partial: true })],
+    ['before the next step', markInterrupted(answered(judged()), ['/mnt/b'])],
+  ])('%s is no pass in any output', async (_, probe) => {
+    expect(answered(probe)).toMatchObject({ verdict: 'inconclusive', partial: true });
+    expect(answered(probe).reason).not.toBe('ok');
+    for (const text of [answered(probe).text, summary(probe), await render(probe, 'markdown')])
+      expect(text).toContain('the test was interrupted');
+    expect(renderJUnit(probe)).toMatch(/name="verdict" time="0">\s+<skipped message="[^"]*interrupted/);
+    expect(objection(probe)?.verdict).toBe('inconclusive');
+  });
+
+  it('names what was not measured, and recommends no disk', () => {
+    const last = markInterrupted(judged({ path: '/b', partial: true }), ['/c']);
+    const text = summary(probesOf([judged({ path: '/a' }), last]));
+    expect(text).toMatch(/^\? 1 of 2 passes.*Not measured: \/c\./);
+  });
+
+  it('keeps a failure, which --accept then does not cover', () => {
+    const probe = judged({ ...SLOW, partial: true });
+    const fleet = fleetDocument({ hosts: [{ host: 'a', probe }], roundTrips: [], sharedStorage: undefined }, { warnAboveMs: 10, accepted: true });
+    expect([fleet.verdict, fleet.accepted]).toEqual(['fail', undefined]);
+  });
+
+  it('is no pass in the history, also if an earlier release stored one', () => {
+    const stored = { ...judged(), startedAt: '2026-01-01T00:00:00Z', partial: true };
+    expect(volumeHistory([stored]).map(({ verdict }) => verdict)).toEqual(['inconclusive']);
+  });
+
+  it('between two disk models is inconclusive', () => {
+    const disks = [{ model: 'gp3', run: buildRun({ durationS: 2 }), verdict: 'pass' as const }];
+    const comparison = answered(diskComparison(disks, ['io2']));
+    expect(comparison).toMatchObject({ verdict: 'inconclusive', reason: 'partial' });
+    expect(renderJUnit(comparison)).toContain('Not measured: io2.');
+  });
+});
+
+describe('a saturated host', () => {
+  const on = (idleCpus: number, ownCpus: number) => ({
+    observations: observed('sata-ssd', {
+      cpuUse: { allCpus: 2, idleCpus, ownCpus, otherCpus: 2 - idleCpus - ownCpus },
+    }),
+  });
+
+  it.each([
+    [0.24, 0.1, true],
+    [0.26, 0.1, false],
+    [0, 1.1, false],
+  ])('with %d idle CPUs and %d used by the probe is named: %s', (idleCpus, ownCpus, isNamed) => {
+    const probe = judged(SLOW, on(idleCpus, ownCpus));
+    expect([probe.verdict, summary(probe).includes('The host was saturated')]).toEqual(['fail', isNamed]);
+  });
+
+  it('is named in a comparison, where each disk has its own remedy', () => {
+    const stalled = judged({ path: '/b', longestSync: { durationMs: 1500, step: 'wal' } });
+    const text = summary(probesOf([judged({ ...SLOW, path: '/a' }, on(0, 0.1)), stalled]));
+    expect(text).toContain('/a: The host was saturated: other processes used 1.9 of 2 CPUs.');
+    expect(text).toContain('/a: Use a faster disk.');
+    expect(text).toContain('/b: Find what else uses the disk');
+  });
+});
