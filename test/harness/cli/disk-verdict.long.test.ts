@@ -144,7 +144,11 @@ describe('an assessment that ends early', () => {
     expect(stdout).toMatch(/cut short[^]*WAL fsync p99 +1 ms/);
     expect(stderr).not.toContain('before anything was measured');
     const [file] = readdirSync('reports/probes');
-    expect(await readResult(`reports/probes/${file}`)).toMatchObject({ kind: 'probe', partial: true });
+    expect(await readResult(`reports/probes/${file}`)).toMatchObject({
+      kind: 'probe',
+      partial: true,
+      verdict: 'inconclusive',
+    });
   });
 
   it('keeps its probe after an error in the first load', async () => {

@@ -59,6 +59,12 @@ it.each<[string, unknown, (data: unknown) => unknown]>([
   expect(errors.filter((error) => !(error instanceof UsageError) || RAW.test(error.message)).map(String)).toEqual([]);
 });
 
+it('keeps the date of prices as it was written', () => {
+  writeFileSync(join(folder, 'prices.yaml'), 'asOf: 2026.10\ndisks: { gp3: { perGiB: .080, perIops: 5e-3 } }');
+  const disks = { gp3: { perGiB: 0.08, perIops: 0.005 } };
+  expect(readPrices(join(folder, 'prices.yaml'))).toMatchObject({ asOf: '2026.10', disks });
+});
+
 it('says that a value is empty, and takes none for a text', () => {
   expect(() => prices({ ...PRICES, currency: null })).toThrow('currency: is empty');
   expect(() => profile({ schemaVersion: 1, name: 'a', description: null, phases: [] })).toThrow(

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { compiledEntry } from '../../../src/common/platform/process.ts';
-import { runCli } from '../../support/cli.ts';
+import { runCli, TextStream } from '../../support/cli.ts';
 import { describeWithPeers } from '../../support/peers.ts';
 import { startRealEtcd, type RealEtcd } from '../../support/real-etcd.ts';
 
@@ -84,6 +84,17 @@ describeWithPeers(['etcd'], 'etcdmark diagnose', () => {
     const before = await revision();
     await runCli(['diagnose', '--endpoints', etcd.endpoint, '--for', '2s']);
     expect(await revision()).toBe(before);
+  });
+
+  it('does not pass if it is interrupted', async () => {
+    const [interruption, stderr] = [new AbortController(), new TextStream()];
+    const argv = ['diagnose', '--endpoints', etcd.endpoint, '--for', '10m', '--json'];
+    const running = runCli(argv, { signal: interruption.signal, stderr });
+    await expect.poll(() => stderr.text).toContain('watching');
+    interruption.abort();
+    const { exitCode, stdout } = await running;
+    expect(exitCode).toBe(130);
+    expect(JSON.parse(stdout)).toMatchObject({ partial: true, verdict: expect.not.stringMatching('pass') as unknown });
   });
 
   it('prints a line when it goes on, and ends with Ctrl-C', async () => {

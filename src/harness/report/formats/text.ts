@@ -71,7 +71,8 @@ function withItems(block: Block, kept: number): Block {
 /** Breaks `text` at spaces into lines of at most `width` columns. Later lines start with `indent`. */
 function wrap(text: string, width: number, indent = ''): string {
   // A command at the end of a sentence stays whole, so that it can be copied.
-  const [, sentence, command] = /^(.*:) ((?:etcdmark|etcdctl del) (?!.*\. \p{Lu}).*)$/u.exec(printable(text)) ?? [];
+  const [, sentence, command] =
+    /^(.*:) ((?:etcdmark|etcdctl del|fio(?= --)) (?!.*\. \p{Lu}).*)$/u.exec(printable(text)) ?? [];
   const [first = '', ...words] = sentence && command ? [...wordsOf(sentence), command] : wordsOf(text);
   const lines = [first];
   for (const word of words) {
