@@ -34,7 +34,7 @@ for (const program of ['harness/cli/own-process.js', 'harness/runner/worker/load
     input: at(program),
     platform: 'node',
     // yargs finds files relative to its own. The others are loaded only when needed.
-    external: ['yargs', 'vega', 'vega-lite', 'undici', 'yauzl'],
+    external: ['yargs', 'vega', 'vega-lite', 'undici', 'yauzl', 'tar'],
     checks: { eval: false },
   });
   // Not minified, so that the stack traces of --debug can be read.

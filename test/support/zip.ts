@@ -1,7 +1,7 @@
 /** Writes a zip. `sizeBytes` makes a file claim another size than it has. */
 import { crc32, deflateRawSync } from 'node:zlib';
 
-export function zipOf(files: readonly { name: string; text: string; sizeBytes?: number }[]): Buffer {
+export function zipOf(files: readonly { name: string; text: string | Buffer; sizeBytes?: number }[]): Buffer {
   const bodies: Buffer[] = [];
   const directory: Buffer[] = [];
   let offset = 0;

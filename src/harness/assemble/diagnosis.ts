@@ -3,6 +3,8 @@ import { definedOf } from '../../common/base/defined.ts';
 import { instantMs } from '../../common/base/instant.ts';
 import { caseOf, isWatched, type Case } from '../judge/diagnosis/case.ts';
 import { findCauses, verdictOf, type Explanation, wasItTheDisk } from '../judge/diagnosis/cause.ts';
+import { withUnloggedLists } from '../judge/diagnosis/causes/clients.ts';
+import { slowTails } from '../judge/diagnosis/causes/network.ts';
 import { checkCluster } from '../judge/diagnosis/checks.ts';
 import { incidentOf } from '../judge/diagnosis/incident.ts';
 import { mergeTimelines } from '../judge/diagnosis/merge.ts';
@@ -15,7 +17,8 @@ import type { Timeline } from '../results/diagnosis/timeline.ts';
 import { countOf, formatMs } from '../results/run/index.ts';
 import { explain } from '../wording/diagnosis/answer.ts';
 import { wordCheck } from '../wording/diagnosis/checks.ts';
-import { atText, dayAndTime } from '../wording/diagnosis/phrases.ts';
+import { cacheChecksText, slowTailText, unloggedListsText } from '../wording/diagnosis/notes.ts';
+import { atText, dayAndTime, present } from '../wording/diagnosis/phrases.ts';
 
 type About = Pick<Diagnosis, 'partial' | 'command' | 'environment'>;
 
@@ -34,7 +37,7 @@ export function diagnose(parts: readonly Timeline[], facts: ClusterFacts, about:
     kind: 'diagnosis',
     verdict: verdictOf(answer.cause),
     ...answer,
-    evidence: [...answer.evidence, ...changeTimes(context), ...troublesByMember(context), ...unseen],
+    evidence: [...answer.evidence, ...changeTimes(context), ...troublesByMember(context), ...notes(context), ...unseen],
     checks: checkCluster(context, facts).map((check) => wordCheck(check, context)),
     members: timeline.members,
     memberFigures: context.members.map((member) => summarizeMember(member, timeline)),
@@ -54,6 +57,15 @@ export function diagnose(parts: readonly Timeline[], facts: ClusterFacts, about:
 export function findCause(timeline: Timeline, limits: Thresholds = DEFAULT_THRESHOLDS): Answer {
   const context = caseOf(timeline, limits);
   return wordAnswer(findCauses(context), context);
+}
+
+function notes(context: Case): string[] {
+  const [tail] = slowTails(context);
+  return present([
+    tail && slowTailText(tail),
+    cacheChecksText(context.events),
+    unloggedListsText(withUnloggedLists(context)),
+  ]);
 }
 
 const SHOWN_CHANGES = 6;

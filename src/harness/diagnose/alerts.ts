@@ -1,5 +1,6 @@
 /** Alerts for Prometheus, with the limits that the diagnosis uses. */
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../cluster/metrics/names.ts';
+import { LINK_QUANTILE, MAX_HANDSHAKE_ROUND_TRIPS } from '../judge/peer-rtt.ts';
 import { DEFAULT_THRESHOLDS, ETCD_MIXIN, type Limit, type Thresholds } from '../judge/thresholds.ts';
 import type { Alert } from '../results/documents.ts';
 
@@ -7,8 +8,14 @@ const MEMBER = '{{ $labels.instance }}';
 const DIAGNOSE = 'etcdmark diagnose';
 const { dbSizeBytes: SIZE, dbInUseBytes: IN_USE, quotaBytes: QUOTA } = GAUGES;
 
+const LINK = 'job, instance, To';
+
+function quantile(q: number, metric: string, by: string): string {
+  return `histogram_quantile(${q}, sum by (${by}, le) (rate(${metric}_bucket[5m])))`;
+}
+
 function p99(metric: string, by = 'job, instance'): string {
-  return `histogram_quantile(0.99, sum by (${by}, le) (rate(${metric}_bucket[5m])))`;
+  return quantile(0.99, metric, by);
 }
 
 /** Matches the jobs of etcd's own guide, of kube-prometheus-stack (kube-etcd) and of OpenShift, but not etcdmark's. */
@@ -157,9 +164,9 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
     },
     {
       name: 'EtcdNetworkSlow',
-      title: 'Round trip between members, p99',
+      title: 'Round trip between members, on open connections',
       severity: 'warning',
-      value: p99(HISTOGRAMS.peerRtt, 'job, instance, To'),
+      value: quantile(LINK_QUANTILE, HISTOGRAMS.peerRtt, LINK),
       comparison: '>',
       limit: inSeconds(peerRttP99),
       forMinutes: 10,
@@ -167,6 +174,19 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       text: `A round trip from ${MEMBER} to member {{ $labels.To }} takes {{ $value | humanizeDuration }}.`,
       nextStep: DIAGNOSE,
       source: peerRttP99.source,
+    },
+    {
+      name: 'EtcdPeerConnectionsSlow',
+      title: 'Round trip between members, p99 with new connections',
+      severity: 'warning',
+      value: p99(HISTOGRAMS.peerRtt, LINK),
+      comparison: '>',
+      limit: MAX_HANDSHAKE_ROUND_TRIPS * inSeconds(peerRttP99),
+      forMinutes: 10,
+      unit: 's',
+      text: `The slowest probes from ${MEMBER} to member {{ $labels.To }} take {{ $value | humanizeDuration }}. Unless EtcdNetworkSlow fires too, this points to DNS or TLS on new connections.`,
+      nextStep: DIAGNOSE,
+      source: `${MAX_HANDSHAKE_ROUND_TRIPS} times the round trip limit (assumed)`,
     },
     {
       name: 'EtcdDatabaseAlmostFull',

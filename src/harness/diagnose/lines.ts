@@ -34,12 +34,18 @@ export function filesAt(path: string, flag: string): string[] {
   }
 }
 
+interface LineOptions {
+  readonly onBytes?: (readBytes: number) => void;
+  /** Gets the start of the file, after gzip was removed. If it returns false, there are no lines. */
+  readonly accepts?: (head: Buffer) => boolean;
+}
+
 /** Yields some lines at a time. Ends early if `signal` aborts. */
 export async function* linesOf(
   { path, open }: InputFile,
   flag: string,
   signal: AbortSignal,
-  onBytes?: (readBytes: number) => void,
+  { onBytes, accepts }: LineOptions = {},
 ): AsyncGenerator<string[]> {
   const input = addAbortSignal(signal, open?.() ?? (path === '-' ? process.stdin : createReadStream(path)));
   let readBytes = 0;
@@ -52,6 +58,7 @@ export async function* linesOf(
   try {
     let [head, chunks] = await peek(counted());
     if (head[0] === 0x1f && head[1] === 0x8b) [head, chunks] = await peek(pipeline(chunks, createGunzip(), () => {}));
+    if (accepts?.(head) === false) return;
     const decode = decoderFor(encodingOf(head));
     let rest = '';
     for await (const chunk of chunks) {

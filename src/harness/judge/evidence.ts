@@ -1,6 +1,8 @@
 /** The figures of the disk and the network on which advice rests. */
 import { isMeasured } from '../results/run/index.ts';
 import type { Band, Facts, MeasuredRun, PeerRtt, Probe, Verdict } from '../results/run/index.ts';
+import { linkRttMs } from './peer-rtt.ts';
+import { bucketsOf } from './run/timeline.ts';
 import { confirmTimesMs } from './run/time-spent.ts';
 import { longestSyncMs, memberChecks } from './run/disks.ts';
 import { longestProbedMs } from './disk/stored.ts';
@@ -84,5 +86,7 @@ export function peerRtt({ run, facts }: Case): Timed | undefined {
   }
   const metric = run.server.peerRttMs;
   if (isOnOneMachine(run) || !isMeasured(metric)) return undefined;
-  return { id: 'rtt', measured: metric.mean, origin: 'metric', isInterpolated: metric.buckets !== undefined };
+  const isInterpolated = metric.buckets !== undefined;
+  const measured = isInterpolated ? linkRttMs(bucketsOf(metric)) : metric.mean;
+  return { id: 'rtt', measured, origin: 'metric', isInterpolated };
 }

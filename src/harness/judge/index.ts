@@ -15,7 +15,7 @@ export {
 } from './assessment.ts';
 export { overloadsSharedDisk } from './run/disks.ts';
 export { isMiss } from './run/reasons.ts';
-export { timeSpent } from './run/time-spent.ts';
+export { splitTime, timeSpent } from './run/time-spent.ts';
 export { saturation } from './saturation.ts';
 export { judgeModel, judgeRunOnModel, longestModelledMs } from './disk-models.ts';
 export { CHECKS, type DiskLimits, isSettled, WAIT_TICK_MS, worstWindows } from './disk/checks.ts';

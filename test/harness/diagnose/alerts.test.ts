@@ -96,10 +96,18 @@ describeWithPeers(['promtool'], 'the alerts', () => {
   const labels = 'job="etcd",instance="etcd-1"';
   const only = (name: string, value: number, perMinute = 0): Series => growing(`${name}{${labels}}`, perMinute, value);
   const slowLink = durations(2, 256);
+  const probes = (newMs: number): Series[] =>
+    histogram(
+      'etcd_network_peer_round_trip_time_seconds',
+      `${labels},To="a1"`,
+      addBuckets([durations(2, 1), durations(2, newMs)]),
+      1,
+    );
   const rareStall = addBuckets([durations(100_000, 2), durations(1, 2_048)]);
   const OF_TARGETS = ['EtcdMemberDown', 'EtcdMajorityDown', 'EtcdMetricsMissing'];
   const FAULTS: Readonly<Record<string, readonly Series[]>> = {
-    healthy: recorded('none'),
+    healthy: [...recorded('none'), ...probes(128)],
+    EtcdPeerConnectionsSlow: probes(2_048),
     EtcdDiskSlow: recorded('disk'),
     EtcdDiskTooSlow: recorded('disk'),
     EtcdCommitSlow: recorded('disk'),

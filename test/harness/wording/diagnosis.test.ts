@@ -1,5 +1,6 @@
 /** The sentences of a diagnosis. The tests of its rules know only codes and figures. */
 import { expect, it } from 'vitest';
+import { addBuckets } from '../../../src/harness/results/run/buckets.ts';
 import { caseOf } from '../../../src/harness/judge/diagnosis/case.ts';
 import { DEFAULT_THRESHOLDS } from '../../../src/harness/judge/thresholds.ts';
 import { causeWords } from '../../../src/harness/wording/diagnosis/answer.ts';
@@ -73,6 +74,10 @@ const TIMELINES: Record<string, Timeline> = {
     machine: () => ({ pressure: { cpu: 0.9 } }),
   }),
   'page faults': once({ process: { isStopped: false, majorFaults: 5_000 }, slowRequests: 2 }),
+  'slow syncs of a member that waits for CPU': watch(() => ({
+    syncs: addBuckets([durations(97, 2), durations(3, 16)]),
+    process: { isStopped: false, ranS: 0.2, waitedS: 0.78, waits: 1_000, idleS: 0, otherProgramsS: 1.8 },
+  })),
   'large reads': logs(event('large-read', 1, { count: 3, ms: 200, bytes: 9 * MIB, text: 'range' })),
   'slow logins': once({ callTimes: { Authenticate: durations(20, 2_048) } }),
   'a slow watcher': always({ slowWatchers: 1, pendingEvents: 50_000 }),

@@ -7,7 +7,8 @@ export const COUNTERS = {
   heartbeatFailures: 'etcd_server_heartbeat_send_failures_total',
   slowApplies: 'etcd_server_slow_apply_total',
   requests: 'grpc_server_started_total',
-  ranges: 'etcd_mvcc_range_total',
+  /** Only the `RANGE_METHODS`. etcd_mvcc_range_total would also count the compares of writes, and each chunk of a stream. */
+  ranges: 'grpc_server_started_total',
   putBytes: 'etcd_debugging_mvcc_total_put_size_in_bytes',
   clientSentBytes: 'etcd_network_client_grpc_sent_bytes_total',
   clientReceivedBytes: 'etcd_network_client_grpc_received_bytes_total',
@@ -15,6 +16,8 @@ export const COUNTERS = {
   peerReceivedBytes: 'etcd_network_peer_received_bytes_total',
   cpuSeconds: 'process_cpu_seconds_total',
 } as const;
+
+export const RANGE_METHODS: readonly string[] = ['Range', 'RangeStream'];
 
 export const GAUGES = {
   hasLeader: 'etcd_server_has_leader',

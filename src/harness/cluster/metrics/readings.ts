@@ -1,10 +1,11 @@
 /** A member's /metrics at one instant, and what the member counted between two such readings. */
 import type { Message } from '../../../common/api/index.ts';
 import { mapDefined } from '../../../common/base/defined.ts';
-import { COUNTERS, GAUGES, HISTOGRAMS, type HistogramName, type ValueName } from './names.ts';
+import { COUNTERS, GAUGES, HISTOGRAMS, RANGE_METHODS, type HistogramName, type ValueName } from './names.ts';
 import { bucketsBetween, bucketsOf, byLabel, parseMetrics, sumOf, type Metrics } from './text.ts';
 import type { KernelCounters } from '../../host/processes.ts';
 import type { Buckets } from '../../results/run/buckets.ts';
+import { sum } from '../../results/stats/index.ts';
 
 /** A metric that the member does not export is absent. */
 export interface Figures extends Readonly<Partial<Record<HistogramName, Buckets | undefined>>> {
@@ -51,9 +52,14 @@ function callsOf(metrics: Metrics): Pick<Figures, 'calls'> {
 }
 
 function figuresOf(metrics: Metrics): Figures {
+  const ranges = metrics
+    .get(COUNTERS.ranges)
+    ?.filter(({ labels }) => RANGE_METHODS.includes(labels['grpc_method'] ?? ''));
   return {
     ...mapDefined(HISTOGRAMS, (metric) => bucketsOf(metrics, metric)),
-    values: mapDefined({ ...COUNTERS, ...GAUGES }, (metric) => sumOf(metrics, metric)),
+    values: mapDefined({ ...COUNTERS, ...GAUGES }, (metric, name) =>
+      name === 'ranges' ? ranges && sum(ranges, ({ value }) => value) : sumOf(metrics, metric),
+    ),
   };
 }
 

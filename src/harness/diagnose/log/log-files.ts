@@ -1,76 +1,139 @@
-/** The files that --log names: a file, the files below a folder, or those in a zip. */
+/** The files that --log names: a file, the files below a folder, and those in the zip and tar archives among them. */
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
+import { constants, gunzipSync } from 'node:zlib';
 import { errorMessage, UsageError } from '../../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../../common/base/input-limits.ts';
+import { tarredFiles } from '../../host/tar.ts';
 import { attempt } from '../../host/tree.ts';
-import { openZip, type Zip, ZIP_START } from '../../host/zip.ts';
+import { openZip } from '../../host/zip.ts';
 import { filesAt, HIDDEN, type InputFile } from '../lines.ts';
+import { packedFormat, UNPACK, type Unread } from './packed.ts';
 
 export interface LogFile extends InputFile {
-  /** What the user gave: the file itself, or a folder or zip above it. */
+  /** What the user gave: the file itself, or a folder or archive above it. */
   readonly given: string;
   /** 0 for a pipe. */
   readonly sizeBytes: number;
   /** The Talos node whose folder of a support bundle holds it. */
   readonly node?: string | undefined;
+  /** Set for an archive that could not be opened. */
+  readonly unread?: Unread | undefined;
 }
 
-/** `use` gets each file once. */
-export async function withLogFiles<T>(paths: readonly string[], use: (files: LogFile[]) => Promise<T>): Promise<T> {
-  const zips: Zip[] = [];
+/** The functions that close the open archives. */
+type Closers = (() => unknown)[];
+
+/** `use` gets each file once, and must read the files in their order. */
+export async function withLogFiles<T>(
+  paths: readonly string[],
+  signal: AbortSignal,
+  use: (files: LogFile[]) => Promise<T>,
+): Promise<T> {
+  const closers: Closers = [];
   try {
     const listed: LogFile[][] = [];
-    for (const given of paths) listed.push(isZip(given) ? await filesInZip(given, zips) : filesOnDisk(given));
-    const files = new Map(listed.flat().map((file) => [resolve(file.path), file]));
-    return await use(withNodes([...files.values()]));
+    for (const file of distinct(paths.flatMap(filesOnDisk))) listed.push(await unpacked(file, closers, signal));
+    return await use(withNodes(listed.flat()));
   } finally {
-    for (const zip of zips) zip.close();
+    for (const close of closers) await close();
   }
+}
+
+function distinct(files: readonly LogFile[]): LogFile[] {
+  return [...new Map(files.map((file) => [resolve(file.path), file])).values()];
 }
 
 function filesOnDisk(given: string): LogFile[] {
   return filesAt(given, '--log').map((path) => ({ path, given, sizeBytes: path === '-' ? 0 : statSync(path).size }));
 }
 
-/** Reading the start of a pipe would use it up. */
-function isZip(path: string): boolean {
-  const descriptor = attempt(() => (path !== '-' && statSync(path).isFile() ? openSync(path, 'r') : undefined));
-  if (descriptor === undefined) return false;
-  const head = Buffer.alloc(ZIP_START.length);
-  attempt(() => readSync(descriptor, head));
-  closeSync(descriptor);
-  return head.toString('latin1') === ZIP_START;
+/** The files in an archive, or else the file itself. Only a zip that the user named is refused if it cannot be opened. */
+async function unpacked(file: LogFile, closers: Closers, signal: AbortSignal): Promise<LogFile[]> {
+  const format = archiveFormat(file.path);
+  if (format === undefined) return [file];
+  try {
+    return format === 'zip' ? await filesInZip(file, closers) : await filesInTar(file, closers, signal);
+  } catch (error) {
+    if (format === 'tar' || file.path !== file.given) {
+      const why = `is a ${format} archive that could not be read (${errorMessage(error)})`;
+      return [{ ...file, unread: { why, next: UNPACK } }];
+    }
+    if (error instanceof UsageError) throw error;
+    throw new UsageError(
+      `--log ${file.path} is a zip that is cut off or damaged (${errorMessage(error)}): save it again`,
+    );
+  }
 }
 
-/** Adds the zip to `opened`. Its limits are checked before any file is unpacked. */
-async function filesInZip(given: string, opened: Zip[]): Promise<LogFile[]> {
-  const name = `--log ${given}`;
+/** Enough for the first header of a tar archive, also if it is gzipped. */
+const HEAD_BYTES = 4_096;
+
+/** Undefined for a pipe, because reading its start would use it up. */
+function archiveFormat(path: string): 'zip' | 'tar' | undefined {
+  const descriptor = attempt(() => (path !== '-' && statSync(path).isFile() ? openSync(path, 'r') : undefined));
+  if (descriptor === undefined) return undefined;
+  const buffer = Buffer.alloc(HEAD_BYTES);
+  const head = buffer.subarray(0, attempt(() => readSync(descriptor, buffer)) ?? 0);
+  closeSync(descriptor);
+  const format = packedFormat(head);
+  if (format === 'zip' || format === 'tar') return format;
+  const inner = format === 'gzip' && attempt(() => gunzipSync(head, { finishFlush: constants.Z_SYNC_FLUSH }));
+  return inner && packedFormat(inner) === 'tar' ? 'tar' : undefined;
+}
+
+function isHidden(name: string): boolean {
+  return HIDDEN.test(name.replace(/^(?:\.\.?\/)+/, ''));
+}
+
+/** The limits are checked before any file is unpacked. */
+async function filesInZip({ path, given }: LogFile, closers: Closers): Promise<LogFile[]> {
+  const name = `--log ${path}`;
   const files: LogFile[] = [];
-  try {
-    const zip = await openZip(given);
-    opened.push(zip);
-    assertWithin(INPUT_LIMITS.zippedFiles, zip.fileCount, name);
-    let totalBytes = 0;
-    for await (const file of zip.files()) {
-      if (file.name.endsWith('/') || HIDDEN.test(file.name.replace(/^\.\//, ''))) continue;
-      if (!file.isReadable)
-        throw new UsageError(
-          `${name} is encrypted, or uses a compression method that etcdmark cannot read: unzip it first`,
-        );
-      totalBytes += file.sizeBytes;
-      assertWithin(INPUT_LIMITS.zippedLogs, totalBytes, name);
-      const open = (): Readable => Readable.from(file.chunks());
-      files.push({ path: join(given, file.name), given, sizeBytes: file.sizeBytes, open });
-    }
-  } catch (error) {
-    if (error instanceof UsageError) throw error;
-    throw new UsageError(`${name} is a zip that is cut off or damaged (${errorMessage(error)}): save it again`);
+  const zip = await openZip(path);
+  closers.push(() => zip.close());
+  assertWithin(INPUT_LIMITS.zippedFiles, zip.fileCount, name);
+  let totalBytes = 0;
+  for await (const file of zip.files()) {
+    if (file.name.endsWith('/') || isHidden(file.name)) continue;
+    if (!file.isReadable)
+      throw new UsageError(
+        `${name} is encrypted, or uses a compression method that etcdmark cannot read: unzip it first`,
+      );
+    totalBytes += file.sizeBytes;
+    assertWithin(INPUT_LIMITS.zippedLogs, totalBytes, name);
+    const open = (): Readable => Readable.from(file.chunks());
+    files.push({ path: join(path, file.name), given, sizeBytes: file.sizeBytes, open });
   }
-  if (files.length === 0)
+  if (files.length === 0 && path === given)
     throw new UsageError(`${name} is a zip without files: give --log the logs, or a zip that holds them`);
   return files.sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** A tar archive has no index. The first pass lists and checks it, and the second one advances as its files are opened. */
+async function filesInTar({ path, given }: LogFile, closers: Closers, signal: AbortSignal): Promise<LogFile[]> {
+  const secondPass = tarredFiles(path, signal);
+  closers.push(() => secondPass.return());
+  let passed = 0;
+  async function* chunksAt(position: number): AsyncGenerator<Buffer> {
+    while (++passed < position) await secondPass.next();
+    const { value: file } = await secondPass.next();
+    if (file === undefined) throw new Error('the archive changed while it was read');
+    yield* file.chunks;
+  }
+  const files: LogFile[] = [];
+  let [count, totalBytes] = [0, 0];
+  for await (const { name, sizeBytes } of tarredFiles(path, signal)) {
+    const position = ++count;
+    totalBytes += sizeBytes;
+    assertWithin(INPUT_LIMITS.zippedFiles, count, `--log ${path}`);
+    assertWithin(INPUT_LIMITS.zippedLogs, totalBytes, `--log ${path}`);
+    const open = (): Readable => Readable.from(chunksAt(position));
+    if (!isHidden(name)) files.push({ path: join(path, name), given, sizeBytes, open });
+  }
+  if (files.length === 0) throw new Error('it has no files');
+  return files;
 }
 
 /** `talosctl support` writes `NODE/dmesg.log` and `NODE/service-logs/SERVICE.log`. */

@@ -165,13 +165,31 @@ function slowRequest({ fields, message }: Entry, found: RegExpExecArray): Happen
     resources.push(resource);
     return `${field}:"${shown}"`;
   });
+  const isLarge = bytes >= LARGE_READ_BYTES;
   return {
-    kind: bytes >= LARGE_READ_BYTES ? 'large-read' : 'slow-request',
+    kind: isLarge ? 'large-read' : 'slow-request',
     ms: msOf(fields['took'] ?? found[1] ?? found[2]),
     bytes,
     resource: resources[0],
+    cachePage: isLarge ? cachePageOf(request ?? '') : undefined,
     text,
   };
+}
+
+/** A cache check reads a whole resource in pages of 10,000, at the revision of the cache. Source: recorded from kube-apiserver 1.34. */
+const CACHE_PAGE = /^key:"((?:[^"\\]|\\.)*)"\s+range_end:"([^"\\]*)0"\s+limit:10000\s+revision:[1-9]\d*\s*$/;
+
+function cachePageOf(request: string): Happening['cachePage'] {
+  const [, key, end] = CACHE_PAGE.exec(request) ?? [];
+  const prefix = `${end}/`;
+  if (!key?.startsWith(prefix) || !isResourcePrefix(prefix)) return undefined;
+  return key === prefix ? 'first' : 'later';
+}
+
+/** The prefix of a namespace also names its resource, but so does the prefix above it. */
+function isResourcePrefix(prefix: string): boolean {
+  const { resource } = describeKey(prefix);
+  return resource !== undefined && describeKey(prefix.replace(/[^/]*\/$/, '')).resource !== resource;
 }
 
 /** At the level `debug`, etcd writes this for every request. */

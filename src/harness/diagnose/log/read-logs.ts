@@ -13,6 +13,7 @@ import { linesOf } from '../lines.ts';
 import { Collection } from './collection.ts';
 import { detailsIn } from './details.ts';
 import { type LogFile, withLogFiles } from './log-files.ts';
+import { PACKED_NAME, type PackedFormat, packedFormat, type Unread, unreadPacked } from './packed.ts';
 import { Part } from './part.ts';
 import { placeOf, podOf } from './writers.ts';
 
@@ -35,6 +36,8 @@ interface ReadFile extends LogFile {
   readonly gaps: Gap[];
   /** What to give instead, if it has no etcd. */
   hint?: string | undefined;
+  /** Set if its content is packed, and was therefore not read. */
+  format?: PackedFormat | undefined;
 }
 
 /** The headings of `minikube logs` and `tail`, and of `kubectl cluster-info dump`. */
@@ -42,7 +45,7 @@ const HEADING = /^(?:\* )?==> (.{1,300}) <==\s*$|^==== START logs for container 
 
 /** Undefined if all logs are empty, and may be. Throws UsageError for a file or folder without a log of etcd. */
 export function readLogs(paths: readonly string[], options: LogOptions): Promise<Timeline | undefined> {
-  return withLogFiles(paths, (files) => readFiles(paths, files, options));
+  return withLogFiles(paths, options.signal, (files) => readFiles(paths, files, options));
 }
 
 async function readFiles(
@@ -60,16 +63,17 @@ async function readFiles(
     read.push(await readLog(file, found, options, (bytes) => onProgress((doneBytes + bytes) / totalBytes)));
     doneBytes += file.sizeBytes;
   }
+  const isAllRead = read.every(({ unread }) => unread === undefined);
   if (!signal.aborted) {
     for (const given of paths) {
       const own = read.filter((file) => file.given === given);
       assertHasEtcd(given, own, onEmpty);
     }
-    if (read.every(({ first }) => first === undefined)) return undefined;
+    if (isAllRead && read.every(({ first }) => first === undefined)) return undefined;
   }
   const counted = found.finish();
   const { lines, fromMs, toMs } = found;
-  if (lines === 0 && counted.length === 0 && !signal.aborted)
+  if (lines === 0 && counted.length === 0 && isAllRead && !signal.aborted)
     throw new UsageError(`--log ${paths.join(', ')} has no line in this time: check --since and --until`);
   const gaps = read.flatMap((file) => file.gaps);
   if (signal.aborted) gaps.push({ text: 'the logs were not read to their end', next: 'Run it again' });
@@ -77,7 +81,7 @@ async function readFiles(
   const startMs = Math.floor(isUndated ? nowMs : fromMs);
   const secondOf = (ms: number): number => Math.max(0, ms - startMs) / 1_000;
   const members = found.writers.members(startMs);
-  if (lines === 0 && !signal.aborted) {
+  if (lines === 0 && isAllRead && !signal.aborted) {
     const where = ETCD_LOGS[members[0]?.distribution ?? ''] ?? `${POD_LOGS}, if it runs in a pod`;
     gaps.push({ text: 'the logs have no line of etcd itself', next: `Add its log: ${where}` });
   }
@@ -119,6 +123,12 @@ const TALOS_SERVICES = /^NODE +(?:SERVICE +STATE |\S+$)/;
 function assertHasEtcd(given: string, files: readonly ReadFile[], onEmpty: LogOptions['onEmpty']): void {
   // Another --log has the same files.
   if (files.length === 0 || files.some(({ used }) => used.length > 0)) return;
+  const packed = files.find(({ unread }) => unread !== undefined);
+  if (packed?.unread !== undefined) {
+    // An archive that could not be opened, or a tar archive in a pipe, leaves the diagnosis inconclusive.
+    if (packed.format === 'tar' || (packed.format ?? packed.first) === undefined) return;
+    throw new UsageError(`--log ${packed.path} ${packed.unread.why}. ${packed.unread.next}`);
+  }
   const first = files.find((file) => file.first !== undefined)?.first;
   if (first === undefined) {
     if (onEmpty !== undefined) return onEmpty(given);
@@ -128,7 +138,7 @@ function assertHasEtcd(given: string, files: readonly ReadFile[], onEmpty: LogOp
     files.find((file) => file.hint !== undefined)?.hint ??
     (/^(# (HELP|TYPE) |etcd_\w+[{ ])/.test(first)
       ? 'use --metrics for it'
-      : 'give what a member wrote, as text, gzip or zip');
+      : 'give what a member wrote, as text, gzip, zip or tar');
   throw new UsageError(
     files[0]!.path === given
       ? `--log ${given} is not a log of etcd: ${hint}. Its first line is: ${excerptOf(first)}`
@@ -144,6 +154,7 @@ async function readLog(
 ): Promise<ReadFile> {
   const { path, given, node } = file;
   const read: ReadFile = { ...file, first: undefined, used: [], gaps: [] };
+  if (file.unread !== undefined) return withUnread(read, file.unread);
   let section: string | undefined;
   let isOfEtcd = podOf(path) !== undefined || (node !== undefined && basename(path) === 'etcd.log');
   const ofNode = node === undefined ? {} : ({ node, runBy: 'talos' } as const);
@@ -165,7 +176,8 @@ async function readLog(
     const text = `${path} has lines that are cut or were not understood, such as: ${excerptOf(damaged)}`;
     read.gaps.push({ text, next: 'Save the log again, whole and without a pager' });
   };
-  for await (const lines of linesOf(file, '--log', signal, onBytes)) {
+  const accepts = (head: Buffer): boolean => (read.format = packedFormat(head)) === undefined;
+  for await (const lines of linesOf(file, '--log', signal, { onBytes, accepts })) {
     if (read.first === undefined && path === given) read.hint = otherToolText(lines.join('\n'))?.replace(/^/, 'it ');
     for (const line of lines) {
       read.first ??= line.trim() || undefined;
@@ -185,11 +197,14 @@ async function readLog(
     }
   }
   endPart();
-  // A folder can hold anything. But a log of etcd that is packed with another program must not go unnoticed.
-  if (read.used.length === 0 && /etcd[^/]*(?:\/\d+)?\.log[^/]*\.(?:zst|xz|bz2|lz4|zip|7z)$/.test(path)) {
-    read.gaps.push({ text: `${path} is packed, and not with gzip`, next: 'Unpack it, and run this again' });
-  }
-  return read;
+  const isPacked =
+    read.format !== undefined || (read.used.length === 0 && read.first !== undefined && PACKED_NAME.test(path));
+  return isPacked ? withUnread(read, unreadPacked(read.format)) : read;
+}
+
+/** A folder can hold anything, so an archive that was not read may be the log that shows the trouble. */
+function withUnread(file: ReadFile, unread: Unread): ReadFile {
+  return { ...file, unread, gaps: [{ text: `${file.path} ${unread.why}`, next: unread.next }] };
 }
 
 const SHOWN_PARTS = 2;
@@ -202,7 +217,7 @@ function sourceText(lines: number, read: readonly ReadFile[]): string {
       return own + reports === 0 ? [] : [{ own, name: section === undefined ? name : `section ${section}`, section }];
     }),
   );
-  const unused = read.filter(({ used, first }) => used.length === 0 && first !== undefined).length;
+  const unused = read.filter(({ used, first, unread }) => used.length === 0 && first !== undefined && !unread).length;
   const repeated = sum(read.flatMap(({ used }) => used.map((one) => one.repeated)));
   const names = parts.toSorted((a, b) => b.own - a.own).map(({ name }) => name);
   const more = names.length > SHOWN_PARTS ? [`${names.length - SHOWN_PARTS} more`] : [];

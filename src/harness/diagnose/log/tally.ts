@@ -54,6 +54,7 @@ function put(slots: Slots, counted: Counted): void {
     last.longest.peer === longest.peer &&
     last.longest.refusal === longest.refusal &&
     waitKeyOf(last.longest) === waitKeyOf(longest) &&
+    pageKeyOf(last.longest) === pageKeyOf(longest) &&
     last.longest.term === longest.term;
   const keyOf = (): string =>
     JSON.stringify([
@@ -61,6 +62,7 @@ function put(slots: Slots, counted: Counted): void {
       slot,
       longest.refusal,
       waitKeyOf(longest),
+      widthMs <= YEAR_MS && pageKeyOf(longest),
       widthMs <= YEAR_MS && longest.peer?.slice(0, 16),
       widthMs === FIRST_WIDTH_MS && longest.term,
     ]);
@@ -77,6 +79,11 @@ function put(slots: Slots, counted: Counted): void {
 
 function waitKeyOf({ wait }: Happening): string | undefined {
   return wait && `${wait.awaited} ${wait.obstacle} ${wait.isReminder}`;
+}
+
+/** Cache checks are counted per resource, and apart from other reads. */
+function pageKeyOf({ cachePage, resource }: Happening): string | undefined {
+  return cachePage && `${cachePage} ${resource}`;
 }
 
 /** A piece of a string keeps all of it in memory, here a whole chunk of the file. */

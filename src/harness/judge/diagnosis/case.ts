@@ -70,8 +70,20 @@ export interface TimeSpent {
   readonly ms: Readonly<Record<Place, number | undefined>>;
 }
 
+/** A latency limit that a run missed. `allowedShare` of the requests may take longer, and `writeShare` of them are writes. */
+export interface MissedSlo {
+  readonly limitMs: number;
+  readonly allowedShare: number;
+  readonly writeShare: number;
+}
+
 export interface MissedLimit extends TimeSpent {
   readonly run: MeasuredRun;
+  readonly slo: MissedSlo | undefined;
+  /** The read rate of the whole run, as its table of operations shows it. */
+  readonly rangesPerS: number;
+  /** The estimated traffic of watch events in the slow seconds. */
+  readonly watchBytesPerS: number;
   /** Whether a wait is long enough to be why requests were slow. */
   readonly explains: (ms: number | undefined) => boolean;
   /** Where the time went for which the run is only inconclusive. */

@@ -12,12 +12,13 @@ import { coldDatabases } from './causes/memory.ts';
 import { slowNetwork, slowRoundTrips, unreachablePeer } from './causes/network.ts';
 import { defragmentation, pausedMember } from './causes/pause.ts';
 import { nearQuota, noSpace, wasFull } from './causes/quota.ts';
+import { sloBelowFsync, unreachableSlo } from './causes/slo.ts';
 import { blockedStart, earlierFailedStart, failedStart, waitingStart } from './causes/start.ts';
 import { shortTimeouts } from './causes/timeouts.ts';
 import { episodesOf } from './episodes.ts';
 import { totalOf, TROUBLES } from '../../results/diagnosis/events.ts';
 import { allDisksPassed, memberDisks } from './member-disk.ts';
-import { unexplainedCounts, withoutCause, type NoCause } from './without-cause.ts';
+import { slowHandshakes, unexplainedCounts, withoutCause, type NoCause } from './without-cause.ts';
 
 /**
  * The one order of causes. What stops a member altogether comes first, and then what makes other things slow too. A run knows how slow
@@ -35,6 +36,7 @@ const ORDER = [
   { rule: restartedMember },
   { rule: slowDisk, places: ['wal', 'apply'] },
   { rule: limitedMember, places: ['cpu'], holdsUp: true },
+  { rule: unreachableSlo },
   { rule: coldDatabases, places: ['apply', 'read'] },
   { rule: floodingClient, places: ['read', 'apply', 'cpu'] },
   { rule: largeReads },
@@ -50,6 +52,7 @@ const ORDER = [
   { rule: slowDisk },
   { rule: shortOfCpu, places: ['cpu'] },
   { rule: busyMachine },
+  { rule: sloBelowFsync },
   { rule: longSyncs, places: ['wal'] },
   { rule: shortTimeouts },
   { rule: earlierFailedStart },
@@ -146,7 +149,7 @@ function worstEpisodes({ timeline: whole, limits }: Case): Explanation[] {
     .sort((a, b) => b.episode.changes.length - a.episode.changes.length || b.warnings - a.warnings)
     .flatMap(({ episode }) => {
       const causes = rankedCauses(episode);
-      const found = causes.length > 0 ? causes : [unexplainedCounts(episode) ?? []].flat();
+      const found = causes.length > 0 ? causes : [unexplainedCounts(episode) ?? slowHandshakes(episode) ?? []].flat();
       return found.map((one) => ({ ...one, episode }));
     });
 }

@@ -1,5 +1,6 @@
 /** What the page draws: for each member, when it had which trouble. */
 import type { Case, Observed } from './case.ts';
+import { linkRttOverMs } from '../peer-rtt.ts';
 import { pausesOf } from './causes/pause.ts';
 import { longestMs } from '../../results/run/buckets.ts';
 import { ofKind, type EventKind } from '../../results/diagnosis/events.ts';
@@ -55,7 +56,7 @@ function marksOf(observed: Observed, context: Case): Mark[] {
     const { t, seconds, source, syncs, roundTrips = {}, sentBytes = 0 } = sample;
     if (source?.startsWith('saved') === true) return [];
     const syncMs = syncs === undefined ? 0 : longestMs(syncs);
-    const tripMs = Math.max(0, ...Object.values(roundTrips).map(longestMs));
+    const tripMs = Math.max(0, ...Object.values(roundTrips).map(linkRttOverMs));
     const shown: Record<MarkKind, boolean> = {
       still: sample.answerMs === null || (sample.isRestarted === true && source === undefined),
       disk: syncMs >= limits.walFsyncDegradedP99.value,

@@ -135,7 +135,14 @@ function findingFor(check: DiskCheck, { answered }: Observed): DiskFinding {
   const figure = HISTOGRAMS[id];
   if (figure === undefined) return { id: 'other-check', check, fromS, toS };
   const times = addBuckets(during.map((one) => one[figure]));
-  return { id: percentileFinding(times, check.outside ? 'fail' : verdict, needed), figure, times, needed, fromS, toS };
+  return {
+    id: percentileFinding(times, verdict, needed, check.outside !== undefined),
+    figure,
+    times,
+    needed,
+    fromS,
+    toS,
+  };
 }
 
 /** `--limit walFsyncDegradedP99=…` allows slower syncs as long as they do no harm. Writes may wait for the syncs that are allowed. */
@@ -146,9 +153,10 @@ function withTolerance(limits: Thresholds, isHarmed: boolean): Thresholds {
   return { ...limits, walFsyncHealthyP99: allowed, writeWait: thresholdsFor(allowed.value).writeWait };
 }
 
-function percentileFinding(times: Buckets, verdict: Verdict, limitMs: number): Percentile {
+function percentileFinding(times: Buckets, verdict: Verdict, limitMs: number, isExcused: boolean): Percentile {
   const isOver = quantileOverMs(times, 0.99) >= limitMs;
-  if (verdict === 'fail') return isOver ? 'slow-p99' : 'slow-mean';
+  if (isOver && (verdict === 'fail' || isExcused)) return 'slow-p99';
+  if (verdict === 'fail' || (isExcused && 1_000 * times.sumS > limitMs * times.count)) return 'slow-mean';
   if ((quantileUnderMs(times, 0.99) ?? Infinity) <= limitMs) return 'quick-p99';
   return verdict === 'pass' || isOver ? 'few-slow' : 'same-bucket';
 }

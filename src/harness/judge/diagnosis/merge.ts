@@ -1,6 +1,7 @@
 /** Makes one timeline of those of several sources. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import { sum } from '../../results/stats/index.ts';
+import { excuseCacheChecks } from './cache-checks.ts';
 import { seenTimes } from './coverage.ts';
 import { withoutPlanned } from './planned.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
@@ -42,7 +43,7 @@ export function mergeTimelines(parts: readonly Timeline[]): Timeline {
     sources: parts.flatMap(({ sources = [] }) => sources),
     gaps: parts.flatMap(({ gaps = [] }) => gaps),
   };
-  return { ...merged, events: withoutPlanned(merged) };
+  return { ...merged, events: excuseCacheChecks(withoutPlanned(merged), members.length) };
 }
 
 /** Adds what is known of a member, and returns its name. */

@@ -39,7 +39,7 @@ export function summarizeSeries({ timeline: { samples }, changes }: Case, startT
 /** `logs` is the part of the case that came from logs. */
 export function summarizeLogs(logs: Timeline, { events }: Case): LogSummary {
   const { startedAt, durationS, logLines = 0, usedLogs = [], isUndated } = logs;
-  const [syncs, requests] = [ofKind(events, 'slow-sync'), ofKind(events, 'slow-request', 'large-read')];
+  const [syncs, requests] = [ofKind(events, 'slow-sync'), ofKind(events, 'slow-request', 'large-read', 'cache-check')];
   const slowest = longestOf(requests);
   return {
     lines: logLines,

@@ -12,7 +12,8 @@ import type { DiskCheck } from '../disk/shapes.ts';
 import { sum } from '../../results/stats/index.ts';
 import { earlierChanges, isWatched, median, names, type Case, type FoundInCluster } from './case.ts';
 import { isHeard, lastError, PAUSE_MS, silentS, type Silent } from './causes/absence.ts';
-import { LEAST_READS } from './causes/network.ts';
+import { MAX_HANDSHAKE_ROUND_TRIPS } from '../peer-rtt.ts';
+import { LEAST_READS, type SlowTail, slowTails } from './causes/network.ts';
 import { type Coverage, coverageOf } from './coverage.ts';
 import { longestMs, quantileUnderMs } from '../../results/run/buckets.ts';
 import { commitWarning } from './member-disk.ts';
@@ -40,6 +41,7 @@ export type Doubt =
   | FoundInCluster<'nothing-read' | 'hidden-members', { silent: Silent[] }>
   | FoundInCluster<'silent-at-the-end', { on: string[]; silent: Silent[] }>
   | FoundInCluster<'too-few-reads', { on: string; silent: Silent[] }>
+  | FoundInCluster<'slow-handshakes', { tail: SlowTail }>
   | Unexplained<'unexplained-changes', { count: number; isSinceStart: boolean }>
   | Unexplained<'unexplained-events', { kind: TroubleKind; count: number; on: string[]; worst: MemberEvent }>
   | Unexplained<'no-leader' | 'held-up-together', { on: string }>
@@ -70,6 +72,7 @@ const DOUBTS: readonly ((context: Case) => Doubt | undefined)[] = [
   unexplainedChanges,
   unexplainedEvents,
   unexplainedCounts,
+  slowHandshakes,
   tooFewReads,
   missingData,
   hiddenMembers,
@@ -238,6 +241,13 @@ export function unexplainedCounts(context: Case): Doubt | undefined {
     if (calls !== undefined) return { ...doubt, id: 'slow-calls', calls };
   }
   return undefined;
+}
+
+/** The histogram cannot tell slow new connections from a link that is slow for a part of the time, so neither is named as the cause. */
+export function slowHandshakes(context: Case): Doubt | undefined {
+  const [tail] = slowTails(context);
+  const limitMs = MAX_HANDSHAKE_ROUND_TRIPS * context.limits.peerRttP99.value;
+  return tail !== undefined && tail.p99OverMs > limitMs ? { id: 'slow-handshakes', cause, tail } : undefined;
 }
 
 function tooFewReads(context: Case): Doubt | undefined {

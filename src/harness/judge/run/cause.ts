@@ -1,11 +1,13 @@
 /** Why a run missed a limit: the causes of a diagnosis, looked for in its slow seconds. */
-import { fullVolumeText, type MeasuredRun } from '../../results/run/index.ts';
-import { type Case, caseOf, type MissedLimit, type Place } from '../diagnosis/case.ts';
+import { fullVolumeText, type MeasuredRun, percentileOf } from '../../results/run/index.ts';
+import { cpuShortage } from '../cpu-waits.ts';
+import { type Case, caseOf, type MissedLimit, type MissedSlo, type Place } from '../diagnosis/case.ts';
 import { type CauseRuling, rankedCauses } from '../diagnosis/cause.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
 import { checksByMember } from './disks.ts';
 import { isMiss, type Judged } from './reasons.ts';
-import { timeSpent } from './time-spent.ts';
+import { rangesPerS, watchBytesPerS, writeShare } from './request-mix.ts';
+import { LATENCY_METRIC, timeSpent } from './time-spent.ts';
 import { isAtQuota, runTimeline, runWaits } from './timeline.ts';
 
 export interface RunCauses {
@@ -30,35 +32,58 @@ export function explainMiss(run: MeasuredRun, reasons: readonly Judged[]): RunCa
   const spent = timeSpent(run, metrics);
   const { slowMs, isSlow, ms } = spent;
   const explains = (waitMs = 0): boolean => isSlow && waitMs >= slowMs * DEFAULT_THRESHOLDS.dominantShare.value;
-  const limits = isSlow ? limitsFor(slowMs, explains(ms.read)) : DEFAULT_THRESHOLDS;
   const slowSeconds = new Set(spent.samples.map(({ member, t }) => `${member} ${t}`));
+  const waits = runWaits(run).filter(
+    ({ member, toS }) => !isSlow || slowSeconds.size === 0 || slowSeconds.has(`${member} ${toS}`),
+  );
+  // Reads are also slow if something else takes the member's CPU. Their own work shows as `crowded` or `saturated`.
+  const isStarved = explains(ms.cpu) && !['crowded', 'saturated'].includes(cpuShortage(waits)?.id ?? '');
+  const eventBytesPerS = watchBytesPerS(run, spent.samples);
+  const limits = isSlow ? limitsFor(slowMs, explains(ms.read) && !isStarved, eventBytesPerS) : DEFAULT_THRESHOLDS;
   const miss: MissedLimit = {
     ...spent,
     run,
+    slo: missedSlo(run, metrics),
+    rangesPerS: rangesPerS(run),
+    watchBytesPerS: eventBytesPerS,
     explains,
     isStoppedAtQuota,
     doubted: DOUBTED_PLACES[missed[0]?.doubt ?? ''],
     diskChecks: checksByMember(run),
-    waits: runWaits(run).filter(
-      ({ member, toS }) => !isSlow || slowSeconds.size === 0 || slowSeconds.has(`${member} ${toS}`),
-    ),
+    waits,
     whole: () => caseOf(runTimeline(run, run.samples ?? []), limits),
   };
   const context = { ...caseOf(runTimeline(run, spent.samples), limits), miss };
   return { causes: rankedCauses(context), context };
 }
 
+/** The first missed limit on a latency percentile or maximum. */
+function missedSlo(run: MeasuredRun, metrics: readonly string[]): MissedSlo | undefined {
+  const metric = metrics.find((one) => LATENCY_METRIC.test(one));
+  const threshold = run.profile.thresholds?.find((one) => one.metric === metric && one.comparison.startsWith('<'));
+  if (threshold === undefined) return undefined;
+  const figure = LATENCY_METRIC.exec(threshold.metric)![2]!;
+  const percentile = figure === 'max' ? 100 : percentileOf(figure);
+  if (percentile === undefined) return undefined;
+  return {
+    limitMs: threshold.value,
+    allowedShare: 1 - percentile / 100,
+    writeShare: writeShare(run, threshold.metric),
+  };
+}
+
 /** The limits of a diagnosis are for any cluster. These fit the time to explain. */
-function limitsFor(slowMs: number, areReadsSlow: boolean): Thresholds {
+function limitsFor(slowMs: number, areReadsSlow: boolean, eventBytesPerS: number): Thresholds {
   const limits = DEFAULT_THRESHOLDS;
   const set = (name: keyof Thresholds, value: number): object => ({ [name]: { ...limits[name], value } });
   const halfMs = slowMs * limits.dominantShare.value;
+  const bytesPerS = limits.clientBytesPerS.value;
   return {
     ...limits,
     // A read can need four round trips. Neither late timers nor four syncs must be mistaken for one.
     ...set('peerRttP99', Math.max(limits.generatorLag.value, halfMs / 4)),
     ...set('walFsyncHealthyP99', Math.max(limits.walFsyncHealthyP99.value, halfMs / 4)),
-    // Assumed: lists that take that long themselves hold up others with a quarter of the bytes.
-    ...set('clientBytesPerS', limits.clientBytesPerS.value / (areReadsSlow ? 4 : 1)),
+    // Assumed: lists that take that long themselves hold up others with a quarter of the bytes. Watch events do not count.
+    ...set('clientBytesPerS', areReadsSlow ? Math.min(bytesPerS, bytesPerS / 4 + eventBytesPerS) : bytesPerS),
   };
 }

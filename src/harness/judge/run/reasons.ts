@@ -7,6 +7,7 @@ import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { DISK_METRICS, memberChecks } from './disks.ts';
 import { type Excuse, excuseForElections, excuseForMiss, meets } from './excuses.ts';
+import { isRead } from './request-mix.ts';
 
 /** Why a miss need not be the target's fault, and the code of that. */
 interface Excused {
@@ -27,22 +28,26 @@ export type RunRuling = { readonly metric: string; readonly verdict: Verdict } &
 
 const UNSEEN_METRIC = 'server.unseenMembers';
 const ELECTIONS_METRIC = 'server.leaderChanges';
+const NOTHING_MEASURED: RunRuling = { id: 'nothing-measured', metric: 'total.scheduled', verdict: 'inconclusive' };
 
 /** The decisive ones first, so that the first has the verdict of the run. Errors on a full volume are no fault of the target. */
 export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
   const { audit, disk, partial } = run;
   const [unsafe, isFull] = [unsafeVolume(run), fullVolumeText(run) !== undefined];
+  // An audit of no requests proves nothing. A probe without a workload has no audit, and is judged by itself.
+  const isEmpty = run.total.scheduled === 0 && audit !== undefined && !partial && !isFull;
   const all: (RunRuling | false | undefined)[] = [
     isFull && { id: 'volume-full', metric: 'total.errors', verdict: 'inconclusive' },
     audit && { id: 'audit', metric: 'audit', verdict: wrongAnswers(audit).length > 0 ? 'fail' : 'pass' },
     disk && probeRuling(disk),
     unsafe && { id: 'unsafe-volume', metric: 'target.volume', verdict: 'fail', unsafe },
     !isFull && partial && { id: 'cut-short', metric: 'partial', verdict: 'inconclusive' },
+    isEmpty && NOTHING_MEASURED,
     ...(isFull || run.total.scheduled === 0 ? [] : loadAndDisks(run)),
     !isFull && modelledFault(run),
   ];
   const [first, ...others] = worstFirst(all.filter((one) => typeof one === 'object'));
-  return [first ?? { id: 'nothing-measured', metric: 'total.scheduled', verdict: 'inconclusive' }, ...others];
+  return [first ?? NOTHING_MEASURED, ...others];
 }
 
 /** These tell whether the figures are those of the whole load, and of a target that gave right answers. */
@@ -50,16 +55,15 @@ const ALWAYS_DECIDING: readonly RunRuling['id'][] = ['audit', 'nothing-measured'
 
 /** For a user who wants only their own thresholds to decide, as measured. The other rulings that did not pass become notes. */
 export function byThresholds(run: MeasuredRun): Record<'deciding' | 'notes', RunRuling[]> {
-  // Without a request, the audit alone would pass.
-  const nothing: RunRuling = { id: 'nothing-measured', metric: 'total.scheduled', verdict: 'inconclusive' };
-  const all = run.total.scheduled === 0 && !run.partial ? [nothing] : judgeRun(run);
+  const all = judgeRun(run);
   const isOwn = (one: RunRuling): boolean =>
     one.id === 'limit' && (run.profile.thresholds ?? []).includes(one.threshold);
   const decides = (one: RunRuling): boolean => isOwn(one) || ALWAYS_DECIDING.includes(one.id);
   const asMeasured = (one: RunRuling): RunRuling =>
     one.id === 'limit' && one.excuse ? { ...one, verdict: 'fail', doubt: undefined } : one;
+  const deciding = worstFirst(all.filter(decides).map(asMeasured));
   return {
-    deciding: worstFirst(all.filter(decides).map(asMeasured)),
+    deciding: deciding.length > 0 ? deciding : [NOTHING_MEASURED],
     notes: all.filter((one) => !decides(one) && one.verdict !== 'pass'),
   };
 }
@@ -92,7 +96,8 @@ function limits(run: MeasuredRun): RunRuling[] {
     const measured = figureAt(run, threshold.metric);
     const found = { id: 'limit', metric: threshold.metric, measured, needed: threshold.value, threshold } as const;
     if (measured === undefined) return { ...found, verdict: 'inconclusive' };
-    if (meets(measured, threshold)) return { ...found, verdict: 'pass' };
+    // The requests that a run cut short did not complete could have missed the limit.
+    if (meets(measured, threshold)) return { ...found, verdict: run.partial ? 'inconclusive' : 'pass' };
     // A limit is for the whole load, and the first seconds have too few requests for it.
     if (run.isInterrupted) return { ...found, verdict: 'inconclusive' };
     const excuse = excuseForMiss(run, threshold, measured);
@@ -115,13 +120,10 @@ function elections(run: MeasuredRun): RunRuling[] {
   ];
 }
 
-/** The classes of requests that make etcd sync nothing. Source: workload/read-models.ts and apiserver-models.ts. */
-const READS = /^(?:get|list|list-keys|count|revision|watch|status|health)(?: |$)/;
-
 /** The audit also counts the writes of the preload, which come before the first reading of the metrics. */
 function hasNoSyncsToShow({ operations, server, audit }: MeasuredRun): boolean {
   const sent = Object.entries(operations).filter(([, { scheduled }]) => scheduled > 0);
-  const onlyReads = sent.length > 0 && sent.every(([name]) => READS.test(name));
+  const onlyReads = sent.length > 0 && sent.every(([name]) => isRead(name));
   return audit?.acknowledgedWrites === 0 || (onlyReads && (server.members?.length ?? 0) > 0);
 }
 

@@ -2,7 +2,7 @@
 import { endOf } from '../../results/merged-series.ts';
 import { figureAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
 import { longestWaitMs, type Wait, waitedMs, waitsByMember } from '../cpu-waits.ts';
-import { median, quantile, QUICKEST_SHARE, type TimeSpent } from '../diagnosis/case.ts';
+import { median, type Place, quantile, QUICKEST_SHARE, type TimeSpent } from '../diagnosis/case.ts';
 import { memberChecks } from './disks.ts';
 import { runWaits } from './timeline.ts';
 
@@ -34,7 +34,7 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
   const lagMs = metric.includes('responseMs') ? generator.scheduleLagMs?.[figure] : undefined;
   const confirmMs = run.target.links ? 2 * run.target.links.rttMs : highest(confirmTimesMs(run));
   // etcd confirms reads in batches, so a read waits for the batch in progress, and then for its own.
-  const network = confirmMs && 2 * confirmMs;
+  const network = run.target.members === 1 ? 0 : confirmMs && 2 * confirmMs;
   // So does a write with syncs, at the leader and at a follower.
   const laterSyncs = run.target.members === 1 ? 1 : 3;
   const wal = syncMs && Math.max(syncMs, longest('walFsync')!) + laterSyncs * syncMs;
@@ -48,8 +48,10 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
     (second) => (second.responseMs[figure] ?? Infinity) < limitMs && !seconds.includes(second),
   );
   const cpuMs = highest(waitsByMember(runWaits(run)).map((waits) => cpuWaitMs(waits, seconds, quick, slowMs)));
+  // A list cannot have delayed the requests of seconds in which it did not run.
+  const ranIn = (name: string): number => seconds.filter(({ completed }) => completed[name]).length;
   const listsMs = Object.entries(operations).flatMap(([name, { serviceMs }]) =>
-    name.startsWith('list') ? serviceMs.p50 : [],
+    name.startsWith('list') && ranIn(name) >= seconds.length / 2 ? serviceMs.p50 : [],
   );
   const ms = {
     generator: highest([lagMs, generator.eventLoopDelayP99Ms]),
@@ -66,6 +68,29 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
   const wasLimited = (run.total.skipped > 0 && run.total.errors === 0) || missed.some((one) => RATE_METRIC.test(one));
   const isSlow = slowMs > 0 && (missed.includes(metric) || wasLimited);
   return { slowMs, isSlow, samples: [...new Set(each.flat())], ms };
+}
+
+/** `measuredMs` is the most that a request can have waited at the place, and `ms` is the part of it that no other place counts. */
+export interface TimeShare {
+  readonly place: Place;
+  readonly ms: number;
+  readonly measuredMs: number;
+}
+
+/**
+ * Divides the time of a slow request among the places that were measured. Their waits overlap, so each gets only what the ones before it
+ * have left: first the place of the run's cause, and then the longest waits.
+ */
+export function splitTime({ slowMs, ms }: TimeSpent, first: Place | undefined): TimeShare[] {
+  const measured = (Object.keys(ms) as Place[]).filter((place) => ms[place] !== undefined);
+  let leftMs = slowMs;
+  return measured
+    .sort((a, b) => Number(b === first) - Number(a === first) || ms[b]! - ms[a]!)
+    .map((place) => {
+      const share = { place, ms: Math.min(leftMs, ms[place]!), measuredMs: Math.min(slowMs, ms[place]!) };
+      leftMs -= share.ms;
+      return share;
+    });
 }
 
 /** These come in many short pieces, so that one request meets only some of them. */

@@ -101,7 +101,7 @@ function kernelFigures(
   };
 }
 
-function bucketsOf({ buckets = [], count, mean }: Latency): Buckets {
+export function bucketsOf({ buckets = [], count, mean }: Latency): Buckets {
   const bounds = buckets.map(({ leMs, count }) => ({ leS: (leMs ?? Infinity) / 1_000, count }));
   return { bounds, count, sumS: (count * (mean ?? 0)) / 1_000 };
 }

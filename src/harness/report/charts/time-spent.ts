@@ -1,6 +1,7 @@
 import type { Place } from '../../judge/diagnosis/case.ts';
-import { isMiss, timeSpent } from '../../judge/index.ts';
+import { isMiss, splitTime, timeSpent } from '../../judge/index.ts';
 import { formatMs, type Reason, type Run } from '../../results/run/index.ts';
+import { sum } from '../../results/stats/index.ts';
 import { type Blocks, chart, table } from '../blocks.ts';
 import { LABEL, OWN_COLOUR } from './axes.ts';
 import { COLOUR } from './draw.ts';
@@ -14,25 +15,49 @@ const PLACES: Readonly<Record<Place, string>> = {
   cpu: 'Waiting for a CPU',
 };
 
+const PLACE_OF_CAUSE: Readonly<Record<string, Place>> = {
+  generator: 'generator',
+  network: 'network',
+  cpu: 'cpu',
+  clients: 'read',
+};
+
 const ROW_HEIGHT = 36;
 
-/** One bar for each place, side by side: they were not measured on the same request. */
+/** One bar for a slow request, and below it the parts that add up to it. */
 export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
-  const { slowMs, isSlow, ms } = timeSpent(
+  const spent = timeSpent(
     run,
     reasons.filter(isMiss).map(({ metric }) => metric),
   );
+  const { slowMs, isSlow } = spent;
   if (!isSlow) return undefined;
-  const places = Object.entries(PLACES).map(([place, name]) => ({ name, ms: ms[place as keyof typeof ms] }));
-  const longestMs = Math.max(...places.map((one) => one.ms ?? 0));
-  const bars = [
+  const cause = run.cause?.cause ?? '';
+  const shares = splitTime(spent, cause.startsWith('disk') ? 'wal' : PLACE_OF_CAUSE[cause]);
+  const places = Object.entries(PLACES)
+    .filter(([place]) => place !== 'network' || run.target.members !== 1)
+    .map(([place, name]) => ({ name, ...shares.find((share) => share.place === place) }));
+  const bars: { name: string; ms?: number; measuredMs?: number; colour: string }[] = [
     { name: 'A slow request', ms: slowMs, colour: COLOUR.fail },
     ...places.map((one) => ({ ...one, colour: COLOUR.accent })),
-    { name: 'Unexplained, at most', ms: Math.max(0, slowMs - longestMs), colour: COLOUR.axis },
-  ].map((bar) => ({ ...bar, time: bar.ms === undefined ? 'not measured' : formatMs(Math.min(bar.ms, slowMs)) }));
+    { name: 'Unexplained', ms: Math.max(0, slowMs - sum(shares, ({ ms }) => ms)), colour: COLOUR.axis },
+  ];
+  const timeText = (ms: number | undefined): string => (ms === undefined ? 'not measured' : formatMs(ms));
   const title = 'Where the time went';
-  const data = { columns: [title, 'Time'], rows: bars.map(({ name, time }) => [name, time]) };
-  const values = bars.map((bar) => ({ ...bar, ms: Math.min(bar.ms ?? 0, slowMs), label: `${bar.name} · ${bar.time}` }));
+  const data = {
+    columns: [title, 'Time', 'Overlap with other rows'],
+    rows: bars.map(({ name, ms, measuredMs = 0 }) => [
+      name,
+      timeText(ms),
+      ms !== undefined && measuredMs > ms ? formatMs(measuredMs - ms) : '',
+    ]),
+  };
+  const values = bars.map(({ name, ms, colour }) => ({
+    name,
+    colour,
+    ms: ms ?? 0,
+    label: `${name} · ${timeText(ms)}`,
+  }));
   // Names are above their bars, because a narrow screen has no room beside the plot.
   const y = { field: 'name', type: 'nominal', sort: null, axis: null };
   const x = { field: 'ms', type: 'quantitative', axis: null, scale: { domain: [0, slowMs] } };
@@ -43,7 +68,7 @@ export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
   const drawn = {
     title,
     caption:
-      'How long a request can have waited at each place, in the seconds with slow requests. Do not add the bars: a member that waits for a CPU also syncs late, and one request can wait in several places.',
+      'Estimated from the seconds with slow requests. The parts add up to the slow request. Waits overlap, so shared time is counted once: for the cause of the run, or else for the longest wait.',
     description: values.map(({ label }) => `${label}.`).join(' '),
     legend: [],
     height: bars.length * ROW_HEIGHT,

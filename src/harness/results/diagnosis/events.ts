@@ -37,7 +37,8 @@ export type TroubleKind = keyof typeof TROUBLES;
 /**
  * `starting`: a log begins during a start. `unit-start`: systemd starts the member. `log-end`: its last line in a file, with the time
  * for which a journal goes on without it. `launch`: k3s or RKE2 begins its start. `waiting`, `ready`: they or Talos wait for something,
- * or have it. `state-end`: the last line of Talos, up to which its last state holds.
+ * or have it. `state-end`: the last line of Talos, up to which its last state holds. `cache-check`: a large
+ * read that kube-apiserver sends by itself, and that was quick.
  */
 type OrdinaryKind =
   | 'start'
@@ -53,6 +54,7 @@ type OrdinaryKind =
   | 'planned-election'
   | 'peer-up'
   | 'alarm-cleared'
+  | 'cache-check'
   | 'defragment';
 export type EventKind = TroubleKind | OrdinaryKind | 'election';
 
@@ -119,6 +121,8 @@ export interface Happening {
   readonly bytes?: number | undefined;
   /** The kind of Kubernetes object that a request is for. */
   readonly resource?: string | undefined;
+  /** Set for a large read that has the form of a page of kube-apiserver's cache check. */
+  readonly cachePage?: 'first' | 'later' | undefined;
   /** The id of the member that it is about, such as the new leader. */
   readonly peer?: string | undefined;
   readonly term?: number | undefined;

@@ -1,11 +1,12 @@
 /** What to type on the cluster of a diagnosis. Talos has neither a shell nor SSH. Source: its reference of talosctl. */
 import { type OptionChanges, withOptions } from '../../../common/base/shell.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
+import { TALOS_SUPPORT } from '../../results/diagnosis/talos.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 type Members = { readonly members: readonly Partial<MemberInfo>[] };
 
-const SUPPORT = 'talosctl support, and etcdmark diagnose --offline --log support.zip';
+const SUPPORT = `${TALOS_SUPPORT}, and then etcdmark diagnose --offline --log support.zip`;
 
 const TEXTS = {
   kernelLog: { usual: 'journalctl -k', talos: 'talosctl dmesg' },

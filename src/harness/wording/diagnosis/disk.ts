@@ -5,7 +5,7 @@ import type { DiskCause, Neighbour } from '../../judge/diagnosis/causes/disk.ts'
 import type { DiskFinding, MemberDisk } from '../../judge/diagnosis/member-disk.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import { countOver, longestMs, quantileOverMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import { countOf, formatBytes, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { capitalized, countOf, formatBytes, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
 import { checkRow, checkText, remedyText, shortageWords } from '../disk-checks.ts';
 import { worded, type Wording } from '../wording.ts';
 import { atText, beforeChangesText, changedText, type Parts, syncTexts, timesText } from './phrases.ts';
@@ -95,24 +95,37 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
       steps: info ? probeSteps(info) : ['For this limit, use a faster disk that nothing else uses'],
     };
   },
-  'doubtful-disk': ({ disk, earlierChanges }, context) => {
+  'doubtful-disk': ({ disk, earlierChanges, shortage }, context) => {
     const { info, syncs } = disk.member;
     const long = disk.finding.id === 'long-call' ? countOver(syncs, longestMs(syncs)) : 0;
-    const shortage = disk.check?.outside?.shortage;
-    return {
-      because: `the disk of ${info.name} may be too slow`,
+    const shared = {
       opening: 'inconclusive',
       extent: earlierChanges
         ? `, and the leader changed ${timesText(earlierChanges)} since the members started`
         : changedText(context),
-      detail: diskText(disk, context),
       omitsChanges: true,
-      evidence: [
-        long > 1 && `${formatCount(long)} of its WAL syncs took over ${formatMs(longestMs(syncs))}.`,
-        shortage && `Its syncs include waits for a CPU: ${shortageWords(shortage).detail}.`,
-        ...syncTexts(context, info.name),
-      ],
-      steps: [`Metrics cannot decide this. Time each sync on ${info.name}: ${probeText(info)}`],
+    } as const;
+    const syncEvidence = [
+      long > 1 && `${formatCount(long)} of its WAL syncs took over ${formatMs(longestMs(syncs))}.`,
+      ...syncTexts(context, info.name),
+    ];
+    const timeSyncs = `Time each sync on ${info.name}: ${probeText(info)}`;
+    if (shortage === undefined) {
+      return {
+        ...shared,
+        because: `the disk of ${info.name} may be too slow`,
+        detail: diskText(disk, context),
+        evidence: syncEvidence,
+        steps: [`Metrics cannot decide this. ${timeSyncs}`],
+      };
+    }
+    const { detail, next } = shortageWords(shortage);
+    return {
+      ...shared,
+      because: `${info.name} was short of CPU, so its disk cannot be judged`,
+      detail: capitalized(detail),
+      evidence: ['Sync times include waits for a CPU.', `${diskText(disk, context)}.`, ...syncEvidence],
+      steps: [next.slice(0, -1), timeSyncs],
     };
   },
 };

@@ -1,7 +1,8 @@
 /** The words for the causes that only a run can show. */
 import type { Case, Place } from '../../judge/diagnosis/case.ts';
 import type { LoadCause } from '../../judge/diagnosis/causes/load.ts';
-import { formatMs } from '../../results/run/index.ts';
+import type { SloCause } from '../../judge/diagnosis/causes/slo.ts';
+import { formatMs, formatShare } from '../../results/run/index.ts';
 import { nextStep } from '../run/next-steps.ts';
 import type { Wording } from '../wording.ts';
 import type { Parts } from './phrases.ts';
@@ -17,7 +18,16 @@ const PLACES: Partial<Record<Place, string>> = {
   generator: 'load generator',
 };
 
-export const LOAD: Wording<LoadCause, Parts, Case> = {
+export const LOAD: Wording<LoadCause | SloCause, Parts, Case> = {
+  'slo-below-fsync': ({ needed, usualMs, slowShare }) => ({
+    because: `the SLO of ${formatMs(needed)} is below the time of one WAL fsync`,
+    evidence: [
+      usualMs === undefined
+        ? `Every write waits for an fsync, and at least ${formatShare(slowShare)} of the fsyncs took longer than the SLO.`
+        : `Every write waits for an fsync, which typically took ${formatMs(usualMs)}.`,
+    ],
+    steps: ['Raise the SLO above the WAL fsync latency, or use a faster disk'],
+  }),
   'late-generator': ({ measured }, { miss }) => ({
     because: 'the load generator did not keep up',
     evidence: [

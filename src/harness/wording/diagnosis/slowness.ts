@@ -74,22 +74,34 @@ export const MEMORY: Wording<MemoryCause, Parts, Case> = {
 };
 
 const FIND_READER = [
-  'Find the client: apiserver_request_total of kube-apiserver shows who lists; etcd itself does not know',
+  'Find the client in the audit log of kube-apiserver, which has the user and user agent of each list',
   'Let it use a watch, or read in pages',
 ];
 
 export const CLIENTS: Wording<ClientCause, Parts, Case> = {
-  'flooding-client': ({ member, measured, reads: { count, seconds, slow, longestMs } }, { limits }) => ({
-    because: 'clients read too much',
-    detail:
-      `${member} sent them ${formatBytes(measured)} a second` +
-      (slow === 0 ? '' : `, and ${countOf(slow, 'read')} took over ${formatMs(limits.slowRange.value)}`),
-    evidence: [
-      `${formatRate(count / seconds)} reads with ${formatBytes((measured * seconds) / Math.max(1, count))} each.`,
-      longestMs !== undefined && `The longest read took over ${formatMs(longestMs)}.`,
-    ],
-    steps: FIND_READER,
-  }),
+  'flooding-client': ({ member, measured, isOfWatches, reads: { perS, slow, longestMs } }, { limits, miss }) => {
+    if (isOfWatches) {
+      return {
+        because: 'etcd was busy sending watch events',
+        detail: `${member} sent clients ${formatBytes(measured)} a second, mostly as watch events`,
+        steps: ['Reduce the number of watches, or the rate and size of the writes that they watch'],
+      };
+    }
+    return {
+      because: 'clients read too much',
+      detail:
+        `${member} sent them ${formatBytes(measured)} a second` +
+        (slow === 0 ? '' : `, and ${countOf(slow, 'read')} took over ${formatMs(limits.slowRange.value)}`),
+      evidence: [
+        perS > 0 &&
+          (miss
+            ? `The read rate over the whole run was ${formatRate(perS)}.`
+            : `${formatRate(perS)} reads with ${formatBytes(measured / perS)} each.`),
+        longestMs !== undefined && `The longest read took over ${formatMs(longestMs)}.`,
+      ],
+      steps: miss ? ['Let clients read less: lists in small pages or from a cache, and fewer watches'] : FIND_READER,
+    };
+  },
   'apiserver-lists': ({ member, measured }) => ({
     because: 'etcd was busy with large lists, as kube-apiserver itself sends them',
     detail: `${member} sent ${formatBytes(measured)} a second, but no more than its database in five minutes`,
@@ -99,15 +111,17 @@ export const CLIENTS: Wording<ClientCause, Parts, Case> = {
     const kind = longest.resource ?? 'objects of that kind';
     const shrink = `Store fewer or smaller ${kind}: delete old ones, or let their operator keep its data elsewhere`;
     return {
-      because:
-        longest.resource === undefined
+      because: isOfApiserver
+        ? `kube-apiserver's periodic cache checks of ${kind} are slow`
+        : longest.resource === undefined
           ? 'clients read too much'
           : `clients read too much: the lists of ${kind} are large`,
       detail:
         `${member} answered ${countOf(count, 'list')} of up to ${formatBytes(bytes)}` +
         (longest.ms === undefined ? '' : `, which took up to ${formatMs(longest.ms)}`),
       evidence: [
-        isOfApiserver && 'They come every five minutes, as when kube-apiserver compares its cache with etcd.',
+        isOfApiserver &&
+          'Each kube-apiserver reads every cached resource every 5 to 7.5 minutes. No other client is involved.',
         ...[longest, caller].map((event) => event?.text && quoteText(timeline, event)),
       ],
       steps: isOfApiserver ? [shrink] : [...FIND_READER, shrink],
@@ -219,7 +233,7 @@ function slowLinks(
 }
 
 function roundTripText({ member, peer, ms }: RoundTrip): string {
-  return `${member} measured a round trip of ${formatMs(ms)} to ${peer}.`;
+  return `${member} measured a round trip of about ${formatMs(ms)} to ${peer}.`;
 }
 
 function measureStep(member: string, timeline: Case['timeline']): string {

@@ -86,6 +86,14 @@ const NO_CAUSE: Wording<NoCause, Words, Case> = {
       }[remedy],
     ],
   }),
+  'slow-handshakes': ({ tail: { member, peer, p99OverMs, quickUnderMs } }, { timeline }) => ({
+    text: `Inconclusive: the peer round trip p99 from ${member} to ${peer} is over ${formatMs(p99OverMs)}, although the quicker half is under ${formatMs(quickUnderMs)}. This points to slow new connections: DNS or TLS.`,
+    evidence: ['A link that is slow for a part of the time gives the same figures.'],
+    steps: [
+      `On ${member}, check how long DNS takes to resolve the peer URLs, and how long a TLS handshake with ${peer} takes`,
+      `Measure the link from ${member}: ${localText('roundTrips', timeline)}`,
+    ],
+  }),
   'unexplained-changes': ({ count, isSinceStart, remedies }, context) =>
     unexplained(`the leader changed ${timesText(count)}`, remedies, context, isSinceStart),
   'unexplained-events': ({ on, kind, count, worst, remedies }, context) => {

@@ -27,8 +27,11 @@ export function wordedCause({ causes, context }: RunCauses, largerQuotaBytes: nu
   const [first = unexplained(context.miss), ...others] = all;
   const isNew = ({ cause }: RunCause, i: number): boolean => all.findIndex((one) => one.cause === cause) === i + 1;
   const also = others
-    .filter((one, i) => one.cause !== 'unknown' && isNew(one, i))
-    .map(({ because }) => `Also, ${because}. That can be a consequence.`);
+    .filter((one, i) => one.code === 'slo-below-fsync' || (one.cause !== 'unknown' && isNew(one, i)))
+    .map(
+      ({ code, because, evidence }) =>
+        `Also, ${because}. ${code === 'slo-below-fsync' ? evidence[0] : 'That can be a consequence.'}`,
+    );
   // A command at the end gets no full stop, so that it can be pasted.
   const steps = first.steps.map((step) => (/\.$|: (etcdmark |--|go )/.test(step) ? step : `${step}.`));
   return { ...first, evidence: [...first.evidence, ...also], steps };
@@ -46,8 +49,6 @@ function forRun(
     return { steps: [`Start the members with a larger quota: --etcd-flag=${flag}`] };
   }
   if (found.id === 'slow-network') return { steps: [CLOSER] };
-  if (found.id === 'flooding-client')
-    return { steps: ['Let clients read less: lists in small pages or from a cache, and fewer watches'] };
   if (found.id !== 'slow-disk') return {};
   const { check } = found.disk;
   const [sharing, { neighbour, diskModel }] = [sharingMembers(run), target];

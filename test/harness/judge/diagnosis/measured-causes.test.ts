@@ -1,5 +1,6 @@
 /** A cause was measured, and explains the miss: in runs, in watches and in logs. */
 import { describe, expect, it } from 'vitest';
+import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { explainMiss } from '../../../../src/harness/judge/run/cause.ts';
 import { judgeRun } from '../../../../src/harness/judge/run/reasons.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';
@@ -17,7 +18,7 @@ function slowRun(figures: Record<string, number | undefined> = {}, changes: Chan
   return loaded({
     profile: { thresholds: [{ metric: 'total.responseMs.p99', comparison: '<', value: 100 }] },
     operations: {},
-    series: [{ t: 0, completed: {}, errors: 0, skipped: 0, responseMs }],
+    series: [{ t: 0, completed: { list: 1 }, errors: 0, skipped: 0, responseMs }],
     samples: [{ t: 1, member: 'm1', metrics: Object.fromEntries(known) as Record<string, number> }],
     ...changes,
     total: { responseMs, ...changes.total },
@@ -80,8 +81,8 @@ describe('syncs that fail no check', () => {
 });
 
 describe('the time went inside etcd', () => {
-  it('with all that was ruled out', () => {
-    const ruledOut = Object.entries({ wal: 2, network: 0, cpu: 0, generator: 0 });
+  it('with all that was ruled out, and no network for a single member', () => {
+    const ruledOut = Object.entries({ wal: 2, cpu: 0, generator: 0 });
     expect(causeOf(slowRun())).toEqual({ id: 'inside-etcd', cause: 'etcd', measured: 398, ruledOut });
   });
 
@@ -93,7 +94,7 @@ describe('the time went inside etcd', () => {
   });
 
   it.each(['walFsyncMeanMs', 'readMs', 'cpuDeniedPercent'])('not if %s was not measured', (name) => {
-    expect(causeOf(slowRun({ [name]: undefined }))).toBeUndefined();
+    expect(causeOf(slowRun({ [name]: undefined }, { target: { members: 3 } }))).toBeUndefined();
   });
 
   it('not if only errors missed their limit', () => {
@@ -107,6 +108,69 @@ it.each([
   [1000, 199, 'inside-etcd'],
 ])('a run with %d page faults and reads of %d ms: %s', (majorFaultsPerS, rangeLongestOverMs, id) => {
   expect(causeOf(slowRun({ majorFaultsPerS, rangeLongestOverMs, slowAppliesPerS: 3 }))?.id).toBe(id);
+});
+
+describe('a write flood', () => {
+  const requests = (completed: number) => ({
+    ...loaded().total,
+    completed,
+    ratePerS: completed,
+    serviceMs: exactly(300),
+  });
+  const operations = { 'create events': requests(900), 'get events': requests(98), list: requests(2) };
+  const flood = (sloMs: number, figures: Record<string, number>, changes: Changes = {}): Run =>
+    slowRun(figures, {
+      operations,
+      watch: { ...loaded().watch, events: 0 },
+      total: { completed: 1_000, scheduled: 1_000 },
+      profile: { thresholds: [{ metric: 'total.responseMs.p99', comparison: '<', value: sloMs }] },
+      ...changes,
+    });
+  const watched = { watch: { ...loaded().watch, events: 2_700 } };
+  const traffic = (mib: number) => ({
+    clientSentBytesPerS: mib * MIB,
+    clientReceivedBytesPerS: (mib * MIB) / 3,
+    readsPerS: 9_999,
+  });
+
+  it.each([
+    [0.9, true],
+    [1.1, false],
+  ])('with an SLO of %d ms and fsyncs of 1 ms misses because of the SLO: %s', (sloMs, isBelow) => {
+    const run = flood(sloMs, traffic(30), { server: { walFsyncMs: bucketed({ 1: 1_000 }) } });
+    expect(causeOf(run)?.id === 'slo-below-fsync').toBe(isBelow);
+  });
+
+  it('names the SLO if the slower fsyncs decide its percentile, unless CPU waits lengthened them', () => {
+    const server = { walFsyncMs: bucketed({ 1: 950, 4: 50 }) };
+    expect(causeOf(flood(2, {}, { server }))?.id).toBe('slo-below-fsync');
+    expect(causeOf(flood(2, stolen(60), { server }))?.cause).toBe('cpu');
+  });
+
+  it.each([
+    [1, true],
+    [5, false],
+  ])('counts only the part of an fsync without CPU waits against an SLO of %d ms: %s', (sloMs, isNamed) => {
+    const run = flood(sloMs, { ...stolen(80), walFsyncMeanMs: 8 });
+    expect(explainMiss(run, judgeRun(run))!.causes.some(({ id }) => id === 'slo-below-fsync')).toBe(isNamed);
+  });
+
+  it('does not name fsyncs for reads', () => {
+    expect(causeOf(flood(0.5, {}, { operations: { 'get events': requests(1_000) } }))?.id).not.toBe('slo-below-fsync');
+  });
+
+  it('does not take watch events for reads', () => {
+    expect(causeOf(flood(100, traffic(9), watched))?.cause).not.toBe('clients');
+    expect(runResult(flood(100, traffic(30), watched)).cause?.because).toBe('etcd was busy sending watch events');
+  });
+
+  it('does not blame moderate reads that were slow for lack of CPU', () => {
+    expect(causeOf(flood(100, { ...traffic(9), ...stolen(60), cpuPercent: 5 }))?.cause).toBe('cpu');
+  });
+
+  it('states the read rate of its own table', () => {
+    expect(runResult(flood(100, traffic(9))).cause?.evidence).toContain('The read rate over the whole run was 100/s.');
+  });
 });
 
 describe('the lists of kube-apiserver', () => {
@@ -126,19 +190,6 @@ describe('the lists of kube-apiserver', () => {
   ])('in a watch in which %d of 600 MiB are read: %s', (mib, cause) => {
     const watched = watch((t) => ({ inUseBytes: 600 * MIB, sentBytes: t === 6 ? mib * MIB : 0 }));
     expect(findCause(watched).cause).toBe(cause);
-  });
-
-  it.each([
-    [[10, 310], false],
-    [[10, 281], false],
-    [[10, 279], true],
-    [[10, 339], false],
-    [[10, 340], true],
-    [[10, 150, 310], true],
-    [[10, 20], true],
-  ])('in a log with large reads at the seconds %j, clients are blamed: %s', (times, isBlamed) => {
-    const reads = times.map((t) => event('large-read', t, { count: 3, ms: 200, bytes: 9 * MIB }));
-    expect(findCause(logs(...reads)).cause === 'clients').toBe(isBlamed);
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isMiss, timeSpent } from '../../../../src/harness/judge/index.ts';
+import { isMiss, splitTime, timeSpent } from '../../../../src/harness/judge/index.ts';
 import { runResult } from '../../../../src/harness/assemble/run.ts';
 import { exactly } from '../loaded.ts';
 import { recorded, RECORDED, withMetrics, without } from './recorded-runs.ts';
@@ -57,6 +57,19 @@ it('with follower-disks, writes wait longer for the WAL than for the network, re
     generator = 0,
   } = timeSpent(recorded('follower-disks'), ['total.responseMs.p99']).ms;
   expect(wal).toBeGreaterThan(Math.max(network, read, generator));
+});
+
+it.each(['cpu-limit', 'lists', 'leader-disk'])('with %s, the parts of the time do not exceed the whole', (name) => {
+  const spent = timeSpent(recorded(name), ['total.responseMs.p99']);
+  const shares = splitTime(spent, 'cpu');
+  expect(shares[0]).toMatchObject({ place: 'cpu', ms: shares[0]!.measuredMs });
+  const total = (figure: 'ms' | 'measuredMs'): number => shares.reduce((sum, share) => sum + share[figure], 0);
+  expect(total('ms')).toBeCloseTo(Math.min(spent.slowMs, total('measuredMs')));
+});
+
+it('gives a single member no time in the network', () => {
+  const run = recorded('links');
+  expect(timeSpent({ ...run, target: { ...run.target, members: 1 } }, []).ms.network).toBe(0);
 });
 
 describe('slow links are no cause', () => {

@@ -1,15 +1,17 @@
 /** Clients that read too much, or too slowly. */
 import { sum } from '../../../results/stats/index.ts';
+import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
+import { findCacheChecks, MIN_CHECK_INTERVAL_S, SLOW_LIST_MS } from '../cache-checks.ts';
 import type { Case, Found, Observed } from '../case.ts';
 import { addBuckets, countOver, longestMs } from '../../../results/run/buckets.ts';
 import { longestOf, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { slowCalls, type SlowCalls } from '../slow-calls.ts';
 
-/** `longestMs` is undefined if none was timed. */
-type Reads = Readonly<{ count: number; seconds: number; slow: number; longestMs: number | undefined }>;
+/** `perS` is 0 if the reads were not counted, and `longestMs` is undefined if none was timed. */
+type Reads = Readonly<{ perS: number; slow: number; longestMs: number | undefined }>;
 
 export type ClientCause =
-  | Found<'flooding-client' | 'apiserver-lists', { measured: number; reads: Reads }>
+  | Found<'flooding-client' | 'apiserver-lists', { measured: number; reads: Reads; isOfWatches: boolean }>
   | Found<
       'large-reads',
       { count: number; bytes: number; longest: MemberEvent; caller: MemberEvent | undefined; isOfApiserver: boolean }
@@ -17,13 +19,10 @@ export type ClientCause =
   | Found<'slow-logins', { logins: SlowCalls; others: SlowCalls[] }>
   | Found<'slow-watcher', { measured: number; watchers: number }>;
 
-/** Every five minutes, kube-apiserver compares its caches with etcd. Source: recorded from kube-apiserver 1.34. */
-const APISERVER_LISTS_EVERY_S = 300;
-
-/** Whether no more was read than kube-apiserver reads by itself: each object once in that time. A run also knows its lists. */
+/** Whether no more was read than kube-apiserver reads by itself: each object once per cache check. A run also knows its lists. */
 function isLikeApiserver(bytes: number, inUseBytes: number, { timeline, miss }: Case): boolean {
   const lists = Object.entries(miss?.run.operations ?? {}).filter(([name]) => name.startsWith('list'));
-  const rounds = Math.ceil((timeline.observedS ?? timeline.durationS) / APISERVER_LISTS_EVERY_S);
+  const rounds = Math.ceil((timeline.observedS ?? timeline.durationS) / MIN_CHECK_INTERVAL_S);
   return bytes <= rounds * inUseBytes && sum(lists, ([, { ratePerS }]) => ratePerS) < 1;
 }
 
@@ -41,17 +40,15 @@ export function floodingClient(context: Case): ClientCause | undefined {
   if (flooded === undefined) return undefined;
   const { member, answered, seconds, measured } = flooded;
   const times = addBuckets(answered.map(({ rangeTimes }) => rangeTimes));
-  const count = sum(answered.map(({ ranges = 0 }) => ranges));
+  const perS = miss?.rangesPerS ?? sum(answered, (one) => (one.seconds > 0 ? (one.ranges ?? 0) : 0)) / seconds;
   const slow = countOver(times, limits.slowRange.value);
-  const reads = { count, seconds, slow, longestMs: times.count === 0 ? undefined : longestMs(times) };
-  const found = { member, measured, needed, reads };
-  if (!isLikeApiserver(measured * seconds, answered.at(-1)?.inUseBytes ?? 0, context))
+  const reads = { perS, slow, longestMs: times.count === 0 ? undefined : longestMs(times) };
+  const isOfWatches = (miss?.watchBytesPerS ?? 0) > measured * DEFAULT_THRESHOLDS.dominantShare.value;
+  const found = { member, measured, needed, reads, isOfWatches };
+  if (isOfWatches || !isLikeApiserver(measured * seconds, answered.at(-1)?.inUseBytes ?? 0, context))
     return { ...found, id: 'flooding-client', cause: 'clients' };
   return miss && { ...found, id: 'apiserver-lists', cause: 'etcd' };
 }
-
-/** Assumed: as long as etcd's default election timeout. */
-const SLOW_LIST_MS = 1_000;
 
 /** Empty if they explain nothing: kube-apiserver lists everything when it starts, and a stalled disk makes all reads slow. */
 export function heavyReads({ events }: Observed): MemberEvent[] {
@@ -60,25 +57,13 @@ export function heavyReads({ events }: Observed): MemberEvent[] {
   return isHeavy && totalOf(reads) > totalOf(ofKind(events, 'slow-sync')) ? reads : [];
 }
 
-/** Assumed: one round of its lists takes less than this. */
-const APISERVER_ROUND_S = 30;
-
-/** Whether the lists come in short rounds, each a multiple of five minutes after the first. */
-function comeWithApiserver(reads: readonly MemberEvent[]): boolean {
-  const sinceFirstS = reads.flatMap(({ t, endT }) => [t, endT]).map((t) => t - reads[0]!.t + APISERVER_ROUND_S);
-  const isInRound = (s: number): boolean => s % APISERVER_LISTS_EVERY_S < 2 * APISERVER_ROUND_S;
-  const isShort = reads.every(({ t, endT }) => endT - t < APISERVER_ROUND_S);
-  return isShort && sinceFirstS.at(-1)! >= APISERVER_LISTS_EVERY_S && sinceFirstS.every(isInRound);
-}
-
-/** etcd logs every request of over 100 ms with the size of its answer. */
+/** etcd logs every request of over 100 ms with the size of its answer, except for a RangeStream. */
 export function largeReads({ members, events }: Case): ClientCause | undefined {
   const [reads = []] = members.map(heavyReads).sort((a, b) => totalOf(b) - totalOf(a));
   const longest = longestOf(reads);
   if (longest === undefined) return undefined;
-  // Every cluster has these lists. They are a finding only if they are slow.
-  const isOfApiserver = comeWithApiserver(reads);
-  if (isOfApiserver && (longest.ms ?? 0) < SLOW_LIST_MS) return undefined;
+  const checks = findCacheChecks(events, members.length);
+  const isOfApiserver = reads.every((read) => checks.has(read));
   const bytes = Math.max(...reads.map((read) => read.bytes ?? 0));
   const caller = ofKind(events, 'slow-answer').find((answer) => (answer.bytes ?? 0) > bytes / 2);
   return {
@@ -91,6 +76,18 @@ export function largeReads({ members, events }: Case): ClientCause | undefined {
     caller,
     isOfApiserver,
   };
+}
+
+/**
+ * The members that can have served large lists unseen, because etcd 3.7 logs no slow RangeStream and no metrics show their traffic. A
+ * member of unknown version counts only if it logged delays. Source: etcd 3.7, etcdserver/v3_server.go.
+ */
+export function withUnloggedLists({ members, timeline: { logLines = 0 } }: Case): Observed[] {
+  return members.filter(({ info: { version }, answered, events }) => {
+    if (logLines === 0 || answered.some(({ sentBytes }) => sentBytes !== undefined)) return false;
+    if (version !== undefined) return version.localeCompare('3.7', 'en', { numeric: true }) >= 0;
+    return ofKind(events, 'slow-request', 'slow-answer', 'slow-trace', 'late-heartbeat').length > 0;
+  });
 }
 
 /** Source: etcd documentation, "Authentication design": each login checks a bcrypt hash. */

@@ -1,5 +1,6 @@
 /** A disk that is too slow, by itself or because others use it. */
 import { sum } from '../../../results/stats/index.ts';
+import { cpuShortage, cpuWaits, type Shortage } from '../../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../../thresholds.ts';
 import {
   changesAfter,
@@ -30,12 +31,15 @@ interface SlowDisk {
   readonly doubt?: 'consequence';
 }
 
-/** `earlierChanges` counts since the members started, if those alone are too many. */
+/** `earlierChanges` counts since the members started, if those alone are too many. `shortage` is set if CPU waits leave a disk in doubt. */
 export type DiskCause =
   | Found<'slow-disk', SlowDisk>
   | FoundInCluster<'disk-or-cpu', { disk: MemberDisk }>
   | FoundInCluster<'long-syncs', { measured: number }>
-  | FoundInCluster<'doubtful-disk', { disk: MemberDisk; earlierChanges: number | undefined }>;
+  | FoundInCluster<
+      'doubtful-disk',
+      { disk: MemberDisk; earlierChanges: number | undefined; shortage: Shortage | undefined }
+    >;
 
 export function slowDisk(context: Case): DiskCause | undefined {
   const [disk, ...others] = memberDisks(context).filter(({ isFault }) => isFault);
@@ -89,7 +93,15 @@ export function doubtfulDisk(context: Case): DiskCause | undefined {
   );
   const earlier = context.changes.length === 0 ? earlierChanges(context) : undefined;
   const count = earlier?.isTooOften === true ? earlier.count : undefined;
-  return disk && { id: 'doubtful-disk', cause: 'unknown', disk, earlierChanges: count };
+  return (
+    disk && { id: 'doubtful-disk', cause: 'unknown', disk, earlierChanges: count, shortage: shortageOf(disk, context) }
+  );
+}
+
+/** The CPU waits that excused a failed check, or that were too long for the times of any sync to be trusted. */
+function shortageOf({ check, member }: MemberDisk, { limits }: Case): Shortage | undefined {
+  const shortage = cpuShortage(cpuWaits(member.answered));
+  return check?.outside?.shortage ?? (shortage && 100 * shortage.share > limits.cpuDenied.value ? shortage : undefined);
 }
 
 export function syncsQuickly({ syncs }: Observed, limits: Thresholds): boolean {

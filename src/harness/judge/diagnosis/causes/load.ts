@@ -46,7 +46,8 @@ const OUTSIDE_ETCD: readonly Place[] = ['wal', 'network', 'cpu', 'generator'];
 
 /** Every place outside etcd was measured, and all of them together leave most of the time unexplained. */
 export function insideEtcd({ miss }: Case): LoadCause | undefined {
-  const ruledOut = OUTSIDE_ETCD.map((place): [Place, number] => [place, miss?.ms[place] ?? Infinity]);
+  const places = OUTSIDE_ETCD.filter((place) => place !== 'network' || miss?.run.target.members !== 1);
+  const ruledOut = places.map((place): [Place, number] => [place, miss?.ms[place] ?? Infinity]);
   const measured = (miss?.slowMs ?? 0) - sum(ruledOut, ([, ms]) => ms);
   return miss?.explains(measured) ? { id: 'inside-etcd', cause: 'etcd', measured, ruledOut } : undefined;
 }

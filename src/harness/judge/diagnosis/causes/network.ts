@@ -1,5 +1,6 @@
 /** A slow network between the members. */
 import { hasDetail, groupedBy, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
+import { linkQuantile, linkRttMs, linkRttOverMs } from '../../peer-rtt.ts';
 import type { Thresholds } from '../../thresholds.ts';
 import {
   isWatched,
@@ -11,7 +12,7 @@ import {
   type Found,
   type Observed,
 } from '../case.ts';
-import { addBuckets, longestMs, quantileOverMs } from '../../../results/run/buckets.ts';
+import { addBuckets, type Buckets, countOver, quantileOverMs, quantileUnderMs } from '../../../results/run/buckets.ts';
 import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
 import { syncsQuickly } from './disk.ts';
@@ -38,12 +39,10 @@ export function slowNetwork(context: Case): NetworkCause | undefined {
   if (timeline.members.filter(isWatched).length < 2 || !members.every((member) => isSound(member, limits)))
     return undefined;
   // etcd measures the round trips itself, but seldom. What it measured counts more than our reads.
-  const measured = addBuckets(
-    members.flatMap(({ answered }) =>
-      answered.flatMap(({ source, roundTrips = {} }) => (source ? [] : Object.values(roundTrips))),
-    ),
+  const measured = members.flatMap(({ answered }) =>
+    answered.flatMap(({ source, roundTrips = {} }) => (source ? [] : Object.values(roundTrips))),
   );
-  if (measured.count > 0 && longestMs(measured) < limitMs / 10) return undefined;
+  if (measured.length > 0 && measured.every((times) => linkRttOverMs(times) < limitMs / 10)) return undefined;
   const links = members.map((member) => {
     const reads = member.answered.flatMap(({ readMs }) => readMs ?? []);
     const answers = member.answered.map(({ answerMs, statusMs = Infinity }) => Math.min(answerMs!, statusMs));
@@ -78,7 +77,7 @@ export function slowRoundTrips({ members, events, timeline, limits }: Case): Net
     const stored = answered.flatMap(({ source, roundTrips = {} }) => (source === undefined ? [] : [roundTrips]));
     return [...new Set(stored.flatMap((trips) => Object.keys(trips)))].map((peer) => ({
       ends: [nameOfId(timeline, peer), info.name],
-      ms: quantileOverMs(addBuckets(stored.map((trips) => trips[peer])), 0.5),
+      ms: linkRttOverMs(addBuckets(stored.map((trips) => trips[peer]))),
     }));
   });
   // Busy members answer each other as late as they answer a scrape.
@@ -131,15 +130,42 @@ function isSound(member: Observed, limits: Thresholds): boolean {
   return !isStarved(member, limits) && syncsQuickly(member, limits);
 }
 
-/** The slow links as the members measured them. etcd does that every 30 seconds and reports a moving average. */
-function measuredRoundTrips(members: readonly Observed[], limitMs: number): RoundTrip[] {
+/** The histogram of each member for each of its peers. etcd adds the moving average of each probe every 30 seconds. */
+function peerHistograms(members: readonly Observed[]): { member: string; peer: string; times: Buckets }[] {
   const nameOf = (id: string): string => members.find(({ info }) => info.id === id)?.info.name ?? id;
   return members.flatMap(({ info, answered }) => {
     const peers = new Set(answered.flatMap(({ roundTrips = {} }) => Object.keys(roundTrips)));
-    return [...peers].flatMap((peer) => {
-      const times = addBuckets(answered.map(({ roundTrips }) => roundTrips?.[peer]));
-      const meanMs = (1_000 * times.sumS) / times.count;
-      return meanMs > limitMs ? { member: info.name, peer: nameOf(peer), ms: meanMs } : [];
-    });
+    return [...peers].map((peer) => ({
+      member: info.name,
+      peer: nameOf(peer),
+      times: addBuckets(answered.map(({ roundTrips }) => roundTrips?.[peer])),
+    }));
   });
+}
+
+/** The slow links as the members measured them. */
+function measuredRoundTrips(members: readonly Observed[], limitMs: number): RoundTrip[] {
+  return peerHistograms(members)
+    .map(({ member, peer, times }) => ({ member, peer, ms: linkRttMs(times) }))
+    .filter(({ ms }) => ms > limitMs);
+}
+
+/** `p99OverMs` is of both probes, and `quickUnderMs` bounds most of the quicker half. */
+export type SlowTail = Readonly<{ member: string; peer: string; p99OverMs: number; quickUnderMs: number }>;
+
+/** Assumed: one slow sample can be a restart of the peer. */
+const MIN_SLOW_PROBES = 2;
+
+/** The links that are within the limit although their p99 is not, the slowest first. */
+export function slowTails({ members, limits }: Case): SlowTail[] {
+  const limitMs = limits.peerRttP99.value;
+  return peerHistograms(members)
+    .flatMap(({ member, peer, times }) => {
+      const p99OverMs = quantileOverMs(times, 0.99);
+      const quickUnderMs = quantileUnderMs(times, linkQuantile(times)) ?? Infinity;
+      const isSlowTail =
+        linkRttOverMs(times) <= limitMs && p99OverMs > limitMs && countOver(times, limitMs) >= MIN_SLOW_PROBES;
+      return isSlowTail ? { member, peer, p99OverMs, quickUnderMs } : [];
+    })
+    .sort((a, b) => b.p99OverMs - a.p99OverMs);
 }

@@ -1,4 +1,5 @@
 /** An election timeout that is too short. */
+import { linkRttOverMs } from '../../peer-rtt.ts';
 import type { Case, FoundInCluster, Observed } from '../case.ts';
 import { longestMs, quantileUnderMs } from '../../../results/run/buckets.ts';
 import { ofKind } from '../../../results/diagnosis/events.ts';
@@ -33,7 +34,7 @@ function longestStallMs(members: readonly Observed[]): number {
     ...answered.flatMap(({ answerMs, syncs, roundTrips }) => [
       answerMs!,
       syncs === undefined ? 0 : (quantileUnderMs(syncs, 1) ?? longestMs(syncs)),
-      ...Object.values(roundTrips ?? {}).map(longestMs),
+      ...Object.values(roundTrips ?? {}).map(linkRttOverMs),
     ]),
   ]);
   return stalls.reduce((most, ms) => Math.max(most, ms), 0);

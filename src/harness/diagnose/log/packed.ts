@@ -1,0 +1,56 @@
+/** Recognizes archives and compressed or encrypted files, which may hold a log that must not go unnoticed. */
+import { ZIP_START } from '../../host/zip.ts';
+import { TALOS_SUPPORT } from '../../results/diagnosis/talos.ts';
+
+/** The offset and the magic bytes of each format, in Latin-1. Source: the specifications of the formats. */
+const SIGNATURES = [
+  ['zip', 0, ZIP_START],
+  ['tar', 257, 'ustar\0'],
+  ['tar', 257, 'ustar  \0'],
+  ['gzip', 0, '\x1f\x8b'],
+  ['compress', 0, '\x1f\x9d'],
+  ['xz', 0, '\xfd7zXZ\0'],
+  ['zstd', 0, '\x28\xb5\x2f\xfd'],
+  ['bzip2', 4, '1AY&SY'],
+  ['lz4', 0, '\x04\x22\x4d\x18'],
+  ['lzip', 0, 'LZIP\x01'],
+  ['lzop', 0, '\x89LZO'],
+  ['7z', 0, '7z\xbc\xaf\x27\x1c'],
+  ['rar', 0, 'Rar!\x1a\x07'],
+  ['age', 0, 'age-encryption.org/v1'],
+  ['age', 0, '-----BEGIN AGE ENCRYPTED FILE-----'],
+] as const;
+
+export type PackedFormat = (typeof SIGNATURES)[number][0];
+
+/** Some formats have no magic bytes, and a damaged file may have lost them. */
+export const PACKED_NAME = /\.(?:zip|tar|tgz|xz|txz|zst|bz2|lz4|lzma|br|7z|rar|age|gpg)$/i;
+
+/** `head` is the start of a file, after one layer of gzip was removed. */
+export function packedFormat(head: Buffer): PackedFormat | undefined {
+  return SIGNATURES.find(([, at, magic]) => head.toString('latin1', at, at + magic.length) === magic)?.[0];
+}
+
+/** Why a file was not read, as the rest of a sentence that starts with its path, and what to do. */
+export interface Unread {
+  readonly why: string;
+  readonly next: string;
+}
+
+export const UNPACK = 'Replace it with its unpacked contents, and run this again';
+
+export function unreadPacked(format: PackedFormat | undefined): Unread {
+  if (format === 'age') {
+    return {
+      why: 'is encrypted with age, as a support bundle of Talos 1.14 is by default',
+      next: `Decrypt it if you have the key, or save the logs again: ${TALOS_SUPPORT}`,
+    };
+  }
+  if (format === 'zip' || format === 'tar') {
+    return {
+      why: `is a ${format} archive, which must be a file of its own: it cannot be read from a pipe or inside another archive`,
+      next: 'Save it as a file, and give that to --log',
+    };
+  }
+  return { why: `is packed${format ? ` with ${format}` : ''}, and cannot be read`, next: UNPACK };
+}

@@ -1,0 +1,50 @@
+/** Tells the lists by which kube-apiserver compares its watch caches with etcd from the lists of clients. */
+import { groupedBy, isNear, type MemberEvent, ofKind } from '../../results/diagnosis/events.ts';
+
+/** Each apiserver pauses for 300 to 450 s between two checks of a resource. Source: kube-apiserver 1.34 to 1.37, storage/cacher. */
+export const MIN_CHECK_INTERVAL_S = 300;
+
+/** Assumed: as long as etcd's default election timeout. */
+export const SLOW_LIST_MS = 1_000;
+
+/** Assumed: a cluster has one apiserver per member, and at least three, because the logs of some members may be missing. */
+const MIN_APISERVERS = 3;
+
+/** Assumed: all pages of one check are read within this time. */
+const MAX_CHECK_S = 30;
+
+/** The large reads that have the form of a cache check, for each resource that is read no more often than all apiservers check it. */
+export function findCacheChecks(events: readonly MemberEvent[], memberCount: number): Set<MemberEvent> {
+  const apiservers = Math.max(MIN_APISERVERS, memberCount);
+  const pages = ofKind(events, 'large-read').filter(({ cachePage }) => cachePage !== undefined);
+  const checks = groupedBy(pages, ({ resource }) => resource).filter((ofResource) => {
+    const starts = checkStarts(ofResource);
+    return starts.slice(apiservers).every((t, i) => t - starts[i]! >= MIN_CHECK_INTERVAL_S);
+  });
+  return new Set(checks.flat());
+}
+
+/** A check starts with its first page, or with a later one if the first was too quick to be logged. */
+function checkStarts(pages: readonly MemberEvent[]): number[] {
+  const each = pages.flatMap(({ t, endT, count, cachePage }) =>
+    Array.from({ length: count }, (_, i) => ({ t: t + ((endT - t) * i) / Math.max(1, count - 1), cachePage })),
+  );
+  const starts: number[] = [];
+  for (const { t, cachePage } of each.sort((a, b) => a.t - b.t)) {
+    if (cachePage === 'first' || t - (starts.at(-1) ?? -Infinity) > MAX_CHECK_S) starts.push(t);
+  }
+  return starts;
+}
+
+/** Every cluster has these checks, so a quick one is no trouble. Neither are the trace and the request statistics that etcd logs with it. */
+export function excuseCacheChecks(events: readonly MemberEvent[], memberCount: number): MemberEvent[] {
+  const quick = [...findCacheChecks(events, memberCount)].filter(({ ms = Infinity }) => ms < SLOW_LIST_MS);
+  const excused = new Set(quick);
+  const isOfCheck = (event: MemberEvent): boolean =>
+    (event.kind === 'slow-trace' || (event.kind === 'slow-answer' && Boolean(event.bytes))) &&
+    (event.ms ?? Infinity) < SLOW_LIST_MS &&
+    quick.some((check) => check.member === event.member && event.count <= check.count && isNear(check, event.t, 0.5));
+  return events
+    .filter((event) => !isOfCheck(event))
+    .map((event) => (excused.has(event) ? { ...event, kind: 'cache-check' } : event));
+}

@@ -1,0 +1,36 @@
+/** A latency SLO that writes cannot meet, because each of them waits for a WAL fsync that takes longer. */
+import { countOver } from '../../../results/run/buckets.ts';
+import { cpuShortage } from '../../cpu-waits.ts';
+import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
+import { median, type Case, type FoundInCluster } from '../case.ts';
+
+/** `needed` is the SLO. `usualMs` is set if the usual fsync exceeds it, and `slowShare` is the share that certainly did. */
+export type SloCause = FoundInCluster<
+  'slo-below-fsync',
+  { needed: number; usualMs: number | undefined; slowShare: number }
+>;
+
+/** The usual fsync, or enough of the slower ones to decide the percentile, took longer than the SLO allows for a whole request. */
+export function sloBelowFsync({ miss }: Case): SloCause | undefined {
+  if (miss?.slo === undefined) return undefined;
+  const { limitMs, allowedShare, writeShare } = miss.slo;
+  // The median of the per-second means is not raised by a stall, and is exact below etcd's first bucket of 1 ms.
+  const usualMs = median((miss.run.samples ?? []).flatMap(({ metrics }) => metrics['walFsyncMeanMs'] ?? []));
+  // A member times its fsyncs by the clock. If it was starved, CPU waits are part of the usual one and can explain all slower ones.
+  const isStarved = miss.explains(miss.ms.cpu);
+  const waitShare = isStarved ? (cpuShortage(miss.waits)?.share ?? 0) : 0;
+  const isUsual = usualMs * (1 - waitShare) >= limitMs && writeShare > allowedShare;
+  const shares = miss
+    .whole()
+    .members.flatMap(({ syncs }) => (syncs.count ? countOver(syncs, limitMs) / syncs.count : []));
+  // A write does not wait for the slowest member.
+  const slowShare = shares.length === 0 ? 0 : Math.min(...shares);
+  if (!isUsual && (isStarved || slowShare * writeShare <= allowedShare)) return undefined;
+  return { id: 'slo-below-fsync', cause: 'disk', needed: limitMs, usualMs: isUsual ? usualMs : undefined, slowShare };
+}
+
+/** The SLO is the first thing to change if it is stricter than the limit for a healthy disk. */
+export function unreachableSlo(context: Case): SloCause | undefined {
+  const found = sloBelowFsync(context);
+  return found && found.needed < DEFAULT_THRESHOLDS.walFsyncHealthyP99.value ? found : undefined;
+}
