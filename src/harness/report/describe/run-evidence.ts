@@ -13,7 +13,7 @@ import {
   type Run,
   type RunEvent,
 } from '../../results/run/index.ts';
-import { type Blocks, chart, detail, type Fact, facts, folded, inShort, section, table } from '../blocks.ts';
+import { type Blocks, chart, detail, type Fact, facts, folded, inShort, note, section, table } from '../blocks.ts';
 import { kneeChart } from '../charts/latency-by-rate.ts';
 import { heatMapChart, latencyChart, slicesOf, throughputChart } from '../charts/run-over-time.ts';
 import { walFsyncChart } from '../charts/run-syncs.ts';
@@ -39,10 +39,12 @@ export function mainCharts(run: Run): Blocks {
 }
 
 export function runEvidence(run: Run): Blocks {
+  const { listMethods } = run.generator;
   const errors = Object.entries(run.total.errorsByCode ?? {}).map(([code, count]) => [code, formatCount(count)]);
   return [
     run.total.scheduled > 0 && [
       operationsTable(run),
+      listMethods && note(`Lists used ${listMethods.join(' and ')}.`),
       detail(table({ title: 'Errors by code', columns: ['Code', 'Requests'], rows: errors }), phasesTable(run)),
       loadCharts(run),
       detail(eventCounts(run)),
@@ -66,7 +68,7 @@ function loadCharts(run: Run): Blocks {
   ];
 }
 
-function operationsTable({ operations, total, warmup, generator: { listMethods } }: Run): Blocks {
+function operationsTable({ operations, total, warmup }: Run): Blocks {
   const rowOf = ([name, stats]: readonly [string, OperationStats]): string[] => [
     name,
     ...percentiles(stats.responseMs, 'p50', 'p99'),
@@ -78,23 +80,13 @@ function operationsTable({ operations, total, warmup, generator: { listMethods }
   ];
   const rows = [...Object.entries(operations), ['All', total] as const].map(rowOf);
   const columns = ['Kind', 'p50', 'p99', 'Errors', 'p99.9', 'Max', 'Rate'];
-  const listNote = listMethods ? `Lists used ${listMethods.join(' and ')}.` : '';
   const whole = table({
     title: 'By kind of request',
     columns: [...columns, 'Service p99', 'Scheduled', 'Completed', 'Skipped'],
     rows: warmup === undefined ? rows : [...rows, rowOf(['Warm-up (not counted)', warmup.total])],
-    note: `Percentiles are response times, except “Service p99”. ${listNote}`.trim(),
+    note: 'Percentiles are response times, except “Service p99”.',
   });
-  return [
-    inShort(
-      table({
-        columns,
-        rows: rows.map((row) => row.slice(0, columns.length)),
-        ...(listNote !== '' && { note: listNote }),
-      }),
-    ),
-    detail(whole),
-  ];
+  return [inShort(table({ columns, rows: rows.map((row) => row.slice(0, columns.length)) })), detail(whole)];
 }
 
 function phasesTable({ phases = [] }: Run): Blocks {
