@@ -1,7 +1,7 @@
 /** Combines what the generator processes counted: by class and by phase. */
 import { type Histogram, latencyFrom, newHistogram } from '../results/histogram.ts';
 import type { Latency, OperationStats, Operations, Phase } from '../results/run/index.ts';
-import { type Profile, timedPhases } from '../workload/index.ts';
+import { oversampledClasses, type Profile, timedPhases } from '../workload/index.ts';
 import type { ClassRecord, SparseCounts } from './worker/recorder.ts';
 import { sum } from '../results/stats/index.ts';
 
@@ -25,6 +25,12 @@ export function collectClasses(
 ): Collected {
   const warmupPhases = profile.warmup > 0 ? 1 : 0;
   const measured = records.filter((record) => record.phase >= warmupPhases);
+  const oversampled = oversampledClasses(profile);
+  // In a short run, a few large lists would set the p99. The delays that they cause other requests still count.
+  const totalOf = (some: readonly ClassRecord[], durationS: number): OperationStats => {
+    const typical = some.filter((record) => !oversampled.includes(record.class));
+    return statsOf(some, durationS, typical.length > 0 ? typical : some);
+  };
   const phases = timedPhases(profile).map(({ startMs, ...phase }, index): Phase => {
     const inPhase = measured.filter((record) => record.phase === index + warmupPhases);
     const startS = startMs / 1_000;
@@ -34,7 +40,7 @@ export function collectClasses(
     const lastedS = isLast ? leftS : Math.min(plannedS, leftS);
     // A phase that never started keeps its planned duration.
     const durationS = lastedS > 0 ? lastedS : plannedS;
-    const total = statsOf(inPhase, durationS);
+    const total = totalOf(inPhase, durationS);
     return {
       name: phase.name,
       profile: profile.name,
@@ -49,7 +55,7 @@ export function collectClasses(
   const inWarmup = records.filter((record) => record.phase === 0);
   return {
     operations: byClass(measured, measuredS),
-    total: statsOf(measured, measuredS),
+    total: totalOf(measured, measuredS),
     phases,
     warmup: warmupPhases === 0 ? undefined : { durationS: warmupS, total: statsOf(inWarmup, warmupS) },
   };
@@ -61,7 +67,8 @@ function byClass(records: readonly ClassRecord[], durationS: number): Operations
   return Object.fromEntries(names.map((name) => [name, statsOf(ofClass(name), durationS)]));
 }
 
-function statsOf(records: readonly ClassRecord[], durationS: number): OperationStats {
+/** The latencies are those of the `timed` records. */
+function statsOf(records: readonly ClassRecord[], durationS: number, timed = records): OperationStats {
   const total = (field: 'scheduled' | 'completed' | 'errors' | 'skipped' | 'conflicts'): number =>
     sum(records, (record) => record[field]);
   const completed = total('completed');
@@ -71,8 +78,8 @@ function statsOf(records: readonly ClassRecord[], durationS: number): OperationS
     errors: total('errors'),
     skipped: total('skipped'),
     ratePerS: durationS > 0 ? completed / durationS : 0,
-    responseMs: latencyOfCounts(records.map((record) => record.response)),
-    serviceMs: latencyOfCounts(records.map((record) => record.service)),
+    responseMs: latencyOfCounts(timed.map((record) => record.response)),
+    serviceMs: latencyOfCounts(timed.map((record) => record.service)),
     errorsByCode: sumByName(records.map((record) => record.errorsByCode)),
     conflicts: total('conflicts'),
   };

@@ -38,7 +38,7 @@ export { type JobsPace, type Pace, paceOf, PaceSchema, type RolloutPace } from '
 export { ParametersSchema } from './parameters.ts';
 export { withPlainSources } from './plain-sources.ts';
 export { MORE_WRITES_OF_POD } from './pod-model.ts';
-export { levelsOf, peakLevel, planOperations } from './plan.ts';
+export { levelsOf, oversampledClasses, peakLevel, planOperations } from './plan.ts';
 export { shardOfPlan, writingShards } from './shards.ts';
 export type { ClosedLoop, Levels, OperationPlan } from './plan.ts';
 export { ThresholdSchema, parseProfile, pathWhenSet, profileJsonSchema, profileMistakes } from './profile.ts';

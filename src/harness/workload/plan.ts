@@ -71,6 +71,16 @@ function runsAtLeastOnce(source: Source): boolean {
   return source.model === 'list' && source.atLeastOnce === true;
 }
 
+/** The request classes that a run has only because of `atLeastOnce`. They are a larger share of it than of a real cluster's requests. */
+export function oversampledClasses(profile: Profile): string[] {
+  const lists = profile.sources.flatMap((source) => {
+    if (source.model !== 'list') return [];
+    const name = `${source.serializable ? 'serializable ' : ''}list ${profile.objects[source.object]!.resource}`;
+    return { name, isForced: runsAtLeastOnce(source) && expectedOperations(profile, source) < 1 };
+  });
+  return lists.map(({ name }) => name).filter((name) => lists.every((one) => one.name !== name || one.isForced));
+}
+
 /** How many operations an open-loop source has on average, without planning them. */
 export function expectedOperations(profile: Profile, source: Source): number {
   const { arrivals, pace } = source;

@@ -35,6 +35,27 @@ describe('collectClasses', () => {
     ]);
   });
 
+  it.each([
+    ['1/h', true, 1],
+    ['1/s', true, 900],
+    ['1/h', false, 900],
+  ])(
+    'counts a list at %s with atLeastOnce %s in the total latency only at its real rate',
+    (rate, atLeastOnce, maxMs) => {
+      const check = profileOf({
+        objects: { pod: PODS },
+        sources: [{ name: 'check', model: 'list', object: 'pod', atLeastOnce, arrivals: constant(rate) }],
+      });
+      const records = [
+        { ...classRecord(0, 50), response: Uint32Array.of(1_000, 50) },
+        { ...classRecord(0, 1), class: 'list pods', response: Uint32Array.of(900_000, 1) },
+      ];
+      const { total, operations } = collectClasses(records, check, 10);
+      expect([total.completed, Math.round(total.responseMs.max!)]).toEqual([51, maxMs]);
+      expect(operations['list pods']!.responseMs.count).toBe(1);
+    },
+  );
+
   it('shortens the phase in which a run was stopped, and keeps the planned time of phases that never started', () => {
     const { total, phases } = collectClasses([classRecord(0, 400)], profile, 4);
     expect(total.ratePerS).toBe(100);

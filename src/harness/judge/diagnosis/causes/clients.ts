@@ -23,7 +23,7 @@ export type ClientCause =
 function isLikeApiserver(bytes: number, inUseBytes: number, { timeline, miss }: Case): boolean {
   const lists = Object.entries(miss?.run.operations ?? {}).filter(([name]) => name.startsWith('list'));
   const rounds = Math.ceil((timeline.observedS ?? timeline.durationS) / MIN_CHECK_INTERVAL_S);
-  return bytes <= rounds * inUseBytes && sum(lists, ([, { ratePerS }]) => ratePerS) < 1;
+  return bytes <= rounds * inUseBytes && lists.every(([, { ratePerS }]) => ratePerS < 1);
 }
 
 export function floodingClient(context: Case): ClientCause | undefined {
