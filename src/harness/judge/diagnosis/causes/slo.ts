@@ -16,16 +16,16 @@ export function sloBelowFsync({ miss }: Case): SloCause | undefined {
   const { limitMs, allowedShare, writeShare } = miss.slo;
   // The median of the per-second means is not raised by a stall, and is exact below etcd's first bucket of 1 ms.
   const usualMs = median((miss.run.samples ?? []).flatMap(({ metrics }) => metrics['walFsyncMeanMs'] ?? []));
-  // A member times its fsyncs by the clock. If it was starved, CPU waits are part of the usual one and can explain all slower ones.
-  const isStarved = miss.explains(miss.ms.cpu);
-  const waitShare = isStarved ? (cpuShortage(miss.waits)?.share ?? 0) : 0;
-  const isUsual = usualMs * (1 - waitShare) >= limitMs && writeShare > allowedShare;
+  // A member times its fsyncs by the clock, so CPU waits stretch them, and can hit that share of them outright.
+  const waitShare = miss.explains(miss.ms.cpu) ? (cpuShortage(miss.waits)?.share ?? 0) : 0;
+  const stretchedMs = limitMs / (1 - waitShare);
+  const isUsual = usualMs >= stretchedMs && writeShare > allowedShare;
   const shares = miss
     .whole()
-    .members.flatMap(({ syncs }) => (syncs.count ? countOver(syncs, limitMs) / syncs.count : []));
+    .members.flatMap(({ syncs }) => (syncs.count ? countOver(syncs, stretchedMs) / syncs.count : []));
   // A write does not wait for the slowest member.
   const slowShare = shares.length === 0 ? 0 : Math.min(...shares);
-  if (!isUsual && (isStarved || slowShare * writeShare <= allowedShare)) return undefined;
+  if (!isUsual && (slowShare - waitShare) * writeShare <= allowedShare) return undefined;
   return { id: 'slo-below-fsync', cause: 'disk', needed: limitMs, usualMs: isUsual ? usualMs : undefined, slowShare };
 }
 
