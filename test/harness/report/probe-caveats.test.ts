@@ -36,7 +36,10 @@ describe('an interruption', () => {
 
   it('keeps a failure, which --accept then does not cover', () => {
     const probe = judged({ ...SLOW, partial: true });
-    const fleet = fleetDocument({ hosts: [{ host: 'a', probe }], roundTrips: [], sharedStorage: undefined }, { warnAboveMs: 10, accepted: true });
+    const fleet = fleetDocument(
+      { hosts: [{ host: 'a', probe }], roundTrips: [], sharedStorage: undefined },
+      { warnAboveMs: 10, accepted: true },
+    );
     expect([fleet.verdict, fleet.accepted]).toEqual(['fail', undefined]);
   });
 

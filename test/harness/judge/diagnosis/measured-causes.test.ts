@@ -6,7 +6,7 @@ import { judgeRun } from '../../../../src/harness/judge/run/reasons.ts';
 import { addBuckets } from '../../../../src/harness/results/run/buckets.ts';
 import type { Run } from '../../../../src/harness/results/run/index.ts';
 import { bucketed, type Changes, exactly, loaded } from '../loaded.ts';
-import { event, type Figures, logs, MEMBERS, watch } from './short-watch.ts';
+import { type Figures, MEMBERS, watch } from './short-watch.ts';
 import { durations, findCause, MIB } from './support.ts';
 
 const QUIET = { walFsyncMeanMs: 1, walFsyncP99Ms: 1, readMs: 1, pingMs: 1, cpuPercent: 10, cpuDeniedPercent: 0 };
@@ -145,6 +145,11 @@ describe('a write flood', () => {
     const server = { walFsyncMs: bucketed({ 1: 950, 4: 50 }) };
     expect(causeOf(flood(2, {}, { server }))?.id).toBe('slo-below-fsync');
     expect(causeOf(flood(2, stolen(60), { server }))?.cause).toBe('cpu');
+  });
+
+  it('names the SLO beside CPU waits that hit fewer fsyncs than exceed it', () => {
+    const run = flood(1, stolen(60), { server: { walFsyncMs: bucketed({ 1: 200, 8: 800 }) } });
+    expect(explainMiss(run, judgeRun(run))!.causes.map(({ id }) => id)).toContain('slo-below-fsync');
   });
 
   it.each([
