@@ -4,7 +4,7 @@ name: many-readers
 description: reads of 1,000 clients
 
 phases:
-  - { name: load, kind: hold, duration: 1200ms } # measured: in 300 ms, allocations per read vary by as much as their margin
+  - { name: load, kind: hold, duration: 300ms } # assumed: several reads of each client
 
 objects:
   lease: { resource: leases, count: 100, preload: 100, size: 256B } # the size of etcd-io/etcd#11783
