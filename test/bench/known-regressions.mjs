@@ -19,7 +19,12 @@ const LAGGING = { metrics: ['peakMemoryBytes'], profile: 'gate/lagging-watches',
 const CASES = {
   compaction: { sides: ['3.5.15', '3.5.16'], ...COMPACTION },
   'compaction-fixed': { sides: ['3.5.15', '3.5.19'], ...COMPACTION, isFixed: true },
-  'keys-only': { sides: ['3.7.3', '3.6.16'], metrics: ['keysOnlyP50Ms'], profile: 'gate/reads', source: 21791 },
+  'keys-only': {
+    sides: ['3.7.3', '3.6.16'],
+    metrics: ['keysOnlyP50Ms', 'allocationsPerPage'],
+    profile: 'gate/reads',
+    source: 21791,
+  },
   memory: { sides: ['3.6.16', '3.5.35'], metrics: ['memoryBytes'], profile: 'gate/reads', source: 15408 },
   lagging: { sides: ['3.5.35', '3.6.5'], ...LAGGING },
   'lagging-fixed': { sides: ['3.5.35', '3.6.16'], ...LAGGING, isFixed: true },
