@@ -41,7 +41,10 @@ describe('a member', () => {
       .map(({ name, call }) => [name, call.code()]);
     const refused = told.filter(([, code]) => code !== GrpcCode.UNIMPLEMENTED);
     expect(refused).toEqual(
-      ['rangeStream', 'watch', 'leaseKeepAlive', 'snapshot', 'observe', 'healthWatch'].map((name) => [name, GrpcCode.INTERNAL]),
+      ['rangeStream', 'watch', 'leaseKeepAlive', 'snapshot', 'observe', 'healthWatch'].map((name) => [
+        name,
+        GrpcCode.INTERNAL,
+      ]),
     );
     for (const name of Object.keys(METHODS) as MethodName[]) {
       const call = client.raw(name, Buffer.of(0xff), { 'x-name': name });
