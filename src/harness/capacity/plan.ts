@@ -90,7 +90,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const overhead = target === undefined ? overheadNow : overheadOf(planned);
   const then = target === undefined ? now : orderFor(planned, overhead, ordering);
   const { currency, region, asOf, sources } = prices;
-  const dayOf = (factor: number): string | null => dayOfGrowth(factor, growthPerMonth, nowMs, MOST_MONTHS);
+  const dayOf = (factor: number): string | null => dayOfGrowth(factor, growthPerMonth, nowMs, MAX_FORECAST_MONTHS);
   const anyDayOf = (factor: number): string | null => dayOfGrowth(factor, growthPerMonth, nowMs, MAX_PRINTABLE_MONTHS);
   const growthTo = (bytes: number): Estimate => growthUntil(planned, overhead, bytes, grown);
   const reaches = (bytes: number): Dates => {
@@ -258,7 +258,7 @@ function settingsOf({ present, settings = {} }: Cluster, needs: ComputedNeeds, r
 
 const MONTH_MS = (365.25 / 12) * 86_400_000;
 /** Twice the longest plan. */
-const MOST_MONTHS = 240;
+const MAX_FORECAST_MONTHS = 240;
 /** 1,000 years, which keeps a date's year at four digits. */
 const MAX_PRINTABLE_MONTHS = 12_000;
 

@@ -42,11 +42,9 @@ export function coverageNotes(
     (['fail', 'warn'] as const).find((action) => measured.some((one) => one.action === action && includes(one.metric)));
   const textsWith = (action: MetricResult['action'] | undefined): string[] =>
     subjects.filter((subject) => strictestAction(subject) === action).map(({ text }) => text);
-  const [covered, warnOnly, missing] = [
-    textsWith('fail'),
-    textsWith('warn'),
-    [...plan.leftOut, ...textsWith(undefined)],
-  ];
+  const covered = textsWith('fail');
+  const warnOnly = textsWith('warn');
+  const missing = [...plan.leftOut, ...textsWith(undefined)];
   if (covered.length === 0) return [];
   return [
     `Covered: ${covered.join('; ')}. The database ${databaseText(plan)}.`,

@@ -8,8 +8,10 @@ import type { Miss } from './trial.ts';
 const PRECISION = 0.1;
 /** Assumed: enough for a headroom of 1,000 or 0.001 times. */
 const MAX_RATES = 14;
-/** Without a tie. */
-export const MAX_TRIALS = MAX_RATES + 2;
+/** One for the rate that met the SLO, and one for the rate that missed it. */
+const BOUNDARY_REPEATS = 2;
+/** The most trials that a search needs without a tie. */
+export const MAX_TRIALS = MAX_RATES + BOUNDARY_REPEATS;
 
 export interface Outcome {
   /** The factor on the profile's rates. */
@@ -43,7 +45,7 @@ export function searchState<Trial extends Outcome>(history: readonly Trial[]): S
   const tied = trials.find(hasTie);
   const newRates = Math.min(MAX_RATES - trials.length, ratesNeeded(met, missed));
   const nextScale = tied?.scale ?? (newRates > 0 ? scaleBetween(met, missed) : unconfirmed[0]?.scale);
-  const left = newRates > 0 ? newRates + 2 : unconfirmed.length;
+  const left = newRates > 0 ? newRates + BOUNDARY_REPEATS : unconfirmed.length;
   const isBracketed = (met !== undefined && missed !== undefined) || newRates === 0;
   return { trials, met, missed, nextScale, trialsLeft: isBracketed ? Math.max(left, tied ? 1 : 0) : undefined };
 }

@@ -23,7 +23,9 @@ export async function supportsRangeStream(
     client.close();
     if (error?.code === 'UNIMPLEMENTED') return false;
     if (error !== undefined)
-      throw new OperationError(`RangeStream failed on ${endpoint}: ${error.code}: ${error.message}`);
+      throw new OperationError(
+        `cannot check whether ${endpoint} supports RangeStream: ${error.code}: ${error.message}`,
+      );
   }
   return true;
 }

@@ -119,7 +119,7 @@ async function filesInTar({ path, given }: LogFile, closers: Closers, signal: Ab
   async function* chunksAt(position: number): AsyncGenerator<Buffer> {
     while (++passed < position) await secondPass.next();
     const { value: file } = await secondPass.next();
-    if (file === undefined) throw new Error('the archive changed while it was read');
+    if (file === undefined) throw new Error('the archive changed while it was being read: copy it, and pass the copy');
     yield* file.chunks;
   }
   const files: LogFile[] = [];

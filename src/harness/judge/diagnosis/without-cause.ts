@@ -13,7 +13,7 @@ import { sum } from '../../results/stats/index.ts';
 import { earlierChanges, isWatched, median, names, type Case, type FoundInCluster } from './case.ts';
 import { isHeard, lastError, PAUSE_MS, silentS, type Silent } from './causes/absence.ts';
 import { MAX_HANDSHAKE_ROUND_TRIPS } from '../peer-rtt.ts';
-import { LEAST_READS, type SlowTail, slowTails } from './causes/network.ts';
+import { MIN_READS, type SlowTail, slowTails } from './causes/network.ts';
 import { type Coverage, coverageOf } from './coverage.ts';
 import { longestMs, quantileUnderMs } from '../../results/run/buckets.ts';
 import { commitWarning } from './member-disk.ts';
@@ -254,7 +254,7 @@ function tooFewReads(context: Case): Doubt | undefined {
   const { members, timeline, limits } = context;
   const late = members.find(({ answered }) => {
     const reads = answered.flatMap(({ readMs }) => readMs ?? []);
-    return reads.length < LEAST_READS && median(reads) > limits.peerRttP99.value;
+    return reads.length < MIN_READS && median(reads) > limits.peerRttP99.value;
   });
   if (late === undefined || timeline.members.filter(isWatched).length < 2) return undefined;
   return { id: 'too-few-reads', cause, on: late.info.name, silent: silentMembers(context) };

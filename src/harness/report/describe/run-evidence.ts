@@ -44,7 +44,7 @@ export function runEvidence(run: Run): Blocks {
   return [
     run.total.scheduled > 0 && [
       operationsTable(run),
-      listMethods && note(`Lists used ${listMethods.join(' and ')}.`),
+      listMethods && note(`Lists were read with etcd's ${listMethods.join(' and ')} API.`),
       detail(table({ title: 'Errors by code', columns: ['Code', 'Requests'], rows: errors }), phasesTable(run)),
       loadCharts(run),
       detail(eventCounts(run)),

@@ -195,7 +195,7 @@ class LeanCall extends UnaryClientCall {
 }
 
 /** Below the largest window of HTTP/2, with room for the one that a stream begins with. */
-const MOST_WINDOW_BYTES = 2 ** 31 - 2 ** 24;
+const MAX_WINDOW_BYTES = 2 ** 31 - 2 ** 24;
 
 /** A Range of many keys or a RangeStream, whose answer is never held as a whole. */
 class ListCall extends LeanCall {
@@ -211,7 +211,7 @@ class ListCall extends LeanCall {
       return this.refuseMessage(GrpcCode.INTERNAL, `the answer cannot be decoded: ${errorMessage(error)}`);
     }
     // As with grpc-go, the server may send all of a message at once.
-    this.connection.receiving.credit(this, Math.min(skimmer.announcedBytes - creditedBytes, MOST_WINDOW_BYTES));
+    this.connection.receiving.credit(this, Math.min(skimmer.announcedBytes - creditedBytes, MAX_WINDOW_BYTES));
     if (endStream) this.endReceiving();
   }
 

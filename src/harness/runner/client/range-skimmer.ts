@@ -14,7 +14,7 @@ export const PREFIX_BYTES = 5;
 const KVS = SCHEMA.RangeResponse.kvs[0];
 const WITH_LENGTH = 2;
 const CHUNK_TAG = (SCHEMA.RangeStreamResponse.rangeResponse[0] << 3) | WITH_LENGTH;
-const MOST_VARINT_BYTES = 10;
+const MAX_VARINT_BYTES = 10;
 
 export class RangeSkimmer {
   /** The total size of the messages that have begun, with their prefixes. */
@@ -115,7 +115,7 @@ export class RangeSkimmer {
 
   /** NaN if its end has not arrived. */
   private varint(): number {
-    for (let value = 0, i = 0; this.at < this.filled && i < MOST_VARINT_BYTES; i++) {
+    for (let value = 0, i = 0; this.at < this.filled && i < MAX_VARINT_BYTES; i++) {
       const byte = this.buffer[this.at++]!;
       value += (byte & 0x7f) * 128 ** i;
       if (byte < 0x80) return value;
@@ -132,7 +132,6 @@ export class RangeSkimmer {
 /** Reads the tag and length that open a RangeStreamResponse. Returns undefined if they are not complete yet. */
 function chunkLength(bytes: Buffer): number | undefined {
   if (bytes.length < 2) return undefined;
-  if (bytes[0] !== CHUNK_TAG || bytes.length > 1 + MOST_VARINT_BYTES)
-    throw new Error('it is not a RangeStreamResponse');
+  if (bytes[0] !== CHUNK_TAG || bytes.length > 1 + MAX_VARINT_BYTES) throw new Error('it is not a RangeStreamResponse');
   return bytes.at(-1)! < 0x80 ? new Reader(bytes, 1, bytes.length).int64() : undefined;
 }

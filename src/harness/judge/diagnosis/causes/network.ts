@@ -30,7 +30,7 @@ export type NetworkCause =
   | Found<'rejected-peer', Failures & { remedy: 'cluster-id' | 'certificates' }>;
 
 /** With fewer reads of a member, not even the quickest tells. */
-export const LEAST_READS = 10;
+export const MIN_READS = 10;
 
 export function slowNetwork(context: Case): NetworkCause | undefined {
   // A delay of the network is there in the quick seconds of a run too.
@@ -46,7 +46,7 @@ export function slowNetwork(context: Case): NetworkCause | undefined {
   const links = members.map((member) => {
     const reads = member.answered.flatMap(({ readMs }) => readMs ?? []);
     const answers = member.answered.map(({ answerMs, statusMs = Infinity }) => Math.min(answerMs!, statusMs));
-    const isSteady = reads.length >= LEAST_READS && member.quickestReadMs > median(reads) / 2;
+    const isSteady = reads.length >= MIN_READS && member.quickestReadMs > median(reads) / 2;
     return { member, isSteady, delayMs: member.quickestReadMs - quantile(answers, QUICKEST_SHARE) };
   });
   const slow = links
