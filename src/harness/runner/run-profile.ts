@@ -231,6 +231,8 @@ class ProfileRun {
       this.reportProgress(0);
       const running = generators.run(startMs);
       if (signal?.aborted === true) onAbort();
+      // A generator ignores a stop that arrives before its start, so an earlier stop is sent again.
+      if (this.stopReason !== undefined) this.stopLoad();
       await Promise.all([running, actions.done]);
       this.reportProgress(Math.max(0, clock.nowMs() - startMs) / 1_000);
     } catch (error) {
@@ -246,6 +248,10 @@ class ProfileRun {
   private stopEarly(reason: string): void {
     if (this.stopReason !== undefined) return;
     this.stopReason = reason;
+    this.stopLoad();
+  }
+
+  private stopLoad(): void {
     this.generators?.stop();
     this.stopActions();
   }

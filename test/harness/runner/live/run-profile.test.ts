@@ -161,14 +161,21 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
     const abort = new AbortController();
     const parts = await run('event-flood', {
       profile: { ...loadProfile('event-flood'), warmup: 0 },
-      durationS: 60,
+      durationS: 200,
       signal: abort.signal,
-      onProgress: () => abort.abort(),
+      onProgress: ({ requests }) => void (requests.completed > 0 && abort.abort()),
     });
     expect(parts.partial).toBe(true);
-    expect(parts.durationS).toBeLessThan(60);
+    expect(parts.durationS).toBeLessThan(100);
     expect(parts.total.completed).toBeGreaterThan(0);
     expect(parts.audit?.violations).toEqual([]);
+  });
+
+  it('stops a run that is interrupted just before its generators start', async () => {
+    const abort = new AbortController();
+    const parts = await run('event-flood', { durationS: 200, signal: abort.signal, onProgress: () => abort.abort() });
+    expect(parts.partial).toBe(true);
+    expect(parts.durationS).toBeLessThan(100);
   });
 
   it('adds up the results of two generator processes', async () => {
