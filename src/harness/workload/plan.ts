@@ -309,5 +309,6 @@ function timeInto(segment: Segment, load: number): number | undefined {
   const slope = (to - from) / durationMs;
   if (slope === 0) return load / from;
   // This form of the quadratic formula is numerically stable for small slopes.
-  return Math.min(durationMs, (2 * load) / (from + Math.sqrt(Math.max(0, from * from + 2 * slope * load))));
+  const divisor = from + Math.sqrt(Math.max(0, from * from + 2 * slope * load));
+  return divisor === 0 ? 0 : Math.min(durationMs, (2 * load) / divisor);
 }

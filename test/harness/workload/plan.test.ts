@@ -179,6 +179,10 @@ describe('levels', () => {
     expect(levelsOf(0, phases).timeOf(0.6250000000000001 * loadAt(phases, 2))).toBeLessThanOrEqual(2);
   });
 
+  it('start a ramp from 0 with a load that underflows', () => {
+    expect(levelsOf(0, [{ kind: 'ramp', name: 'r', duration: 1_000, from: 0, to: 1 }]).timeOf(5e-324)).toBe(0);
+  });
+
   it('start a ramp from 0 without load', () => {
     expect(levelsOf(0, [{ kind: 'ramp', name: 'r', duration: 1_000, from: 0, to: 1 }]).timeOf(0)).toBe(0);
   });
