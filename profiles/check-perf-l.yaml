@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./profile.schema.json
 schemaVersion: 1
 name: check-perf-l
-description: The load and limits of etcdctl check perf --load=l, with percentiles and with values that do not compress
+description: Same workload and thresholds as etcdctl check perf --load=l, with percentiles and incompressible values
 leavesOut: reads, transactions and watches, which Kubernetes uses
 
 phases:
@@ -11,7 +11,7 @@ objects:
   key:
     resource: check-perf
     size: 1024B # etcdctl check perf writes values of 1,024 bytes
-    entropy: 1 # etcdctl writes zeros, which storage with compression barely stores
+    entropy: 1 # random bytes; etcdctl writes zeros, which compress to almost nothing
 
 sources:
   - name: writes

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=./profile.schema.json
 schemaVersion: 1
 name: defrag-under-load
-description: Every member is defragmented in turn under load; a member answers no requests while it defragments
-leavesOut: clients that move to another member while one is defragmented
+description: Defragments one member at a time under load. Each member blocks requests while it is defragmented
+leavesOut: client failover to another member during defragmentation
 
 warmup: 3s # assumed
 
@@ -14,7 +14,7 @@ objects:
     resource: configmaps
     namespaces: 20 # assumed
     count: 4000 # assumed: 32 MB, so that a defragmentation takes long enough to measure
-    preload: 4000 # all exist from the start
+    preload: 4000 # all are preloaded
     size: 8KiB # assumed
     entropy: 0.35 # assumed
 

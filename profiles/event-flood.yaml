@@ -1,27 +1,27 @@
 # yaml-language-server: $schema=./profile.schema.json
 schemaVersion: 1
 name: event-flood
-description: Crash-looping pods write events faster than the events expire; up to 1,000 events share a lease
-leavesOut: the status writes of the crashing pods
+description: Crash-looping pods write events faster than they expire. Up to 1,000 events share a lease
+leavesOut: status updates from the crashing pods
 
 parameters:
   events-per-second:
     default: 500/s # assumed
-    description: Events that are written in the flood; the surge has twice as many
+    description: Event write rate in the flood phase. The surge phase doubles it
 
 warmup: 3s # assumed: connections open and the first lease is granted; not measured
 
 phases:
   - { name: rise, kind: ramp, duration: 5s, from: 0.1, to: 1 } # assumed: the back-off spreads the first restarts
   - { name: flood, kind: hold, duration: 20s } # assumed: long enough for about 10,000 samples
-  - { name: surge, kind: burst, duration: 3s, level: 2 } # assumed: a node fails in addition
+  - { name: surge, kind: burst, duration: 3s, level: 2 } # assumed: a node also fails
   - { name: recovery, kind: hold, duration: 5s, level: 0.2 } # assumed: shows how fast the cluster recovers
 
 objects:
   event:
     resource: events
     namespaces: 20 # assumed
-    size: { p50: 547B, p99: 4KiB, max: 76KiB } # recorded median of kube-apiserver 1.34.4; one event of 76 KB was seen in production
+    size: { p50: 547B, p99: 4KiB, max: 76KiB } # median recorded from kube-apiserver 1.34.4; a 76 KB event was seen in production
     entropy: 0.3 # assumed: messages repeat, names and UIDs do not
 
 sources:
@@ -39,7 +39,7 @@ sources:
     object: event
     page: 500 # kubectl get events pages by 500; recorded: apiserver passes these pages on to etcd
     pace: steady
-    arrivals: { kind: constant, rate: 6/min } # assumed: people look at the events
+    arrivals: { kind: constant, rate: 6/min } # assumed: users run kubectl get events
   - name: event-count
     model: count
     object: event
@@ -54,7 +54,7 @@ watches:
   - name: exporters
     object: event
     cached: false # recorded from kube-apiserver 1.34.4
-    count: 3 # assumed: event exporters and a person; events are not cached, so each watch goes to etcd
+    count: 3 # assumed: event exporters and one kubectl user; events are not cached, so each watch goes to etcd
 
 thresholds:
   - metric: total.responseMs.p99

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./profile.schema.json
 schemaVersion: 1
 name: large-objects
-description: Objects near the request limit of etcd, together with small objects that must not wait for them
+description: Objects near etcd's request size limit, mixed with small writes that must not be delayed by them
 leavesOut: lists and watches of the large objects
 
 warmup: 3s # assumed
@@ -13,14 +13,14 @@ objects:
   large:
     resource: customresources
     count: 20 # assumed: few, so that the database does not reach its quota
-    preload: 20 # all exist from the start
+    preload: 20 # all are preloaded
     size: { p50: 300KiB, p99: 1000KiB, max: 1MiB } # assumed; Kubernetes rejects ConfigMaps and Secrets over 1 MiB, and etcd rejects requests over 1.5 MiB
     entropy: 0.5 # assumed: base64 and compressed parts
   small:
     resource: leases/kube-node-lease
     count: 100 # assumed
-    preload: 100 # all exist from the start
-    size: 498B # recorded from kube-apiserver 1.34.4 with nodes of kwok; those of kubelets can have up to 870 B
+    preload: 100 # all are preloaded
+    size: 498B # recorded from kube-apiserver 1.34.4 with kwok nodes; Leases from real kubelets can reach 870 B
     entropy: 0.2 # assumed
 
 sources:

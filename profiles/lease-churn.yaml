@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./profile.schema.json
 schemaVersion: 1
 name: lease-churn
-description: Leases are granted, bound to a key, kept alive and revoked, as locks and service registries use them
+description: Grants, attaches, renews and revokes leases, as locks and service registries do
 leavesOut: leases that expire because their holder is gone
 
 warmup: 3s # assumed
@@ -20,9 +20,9 @@ sources:
   - name: leases
     model: lease
     object: holder
-    ttl: 15s # the masterleases of apiserver have a TTL of 15 s
+    ttl: 15s # kube-apiserver masterleases have a 15 s TTL
     keepAlives: 3 # assumed
-    keepAliveEvery: 1s # assumed: shorter than a third of the TTL, which etcd's client uses, so that a short run has enough of them
+    keepAliveEvery: 1s # assumed: more often than etcd's client (a third of the TTL), so that a short run has enough samples
     arrivals: { kind: poisson, rate: 100/s } # assumed
 
 thresholds:

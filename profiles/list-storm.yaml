@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=./profile.schema.json
 schemaVersion: 1
 name: list-storm
-description: Apiservers and controllers restart and list all objects again during normal writes
-leavesOut: lists of other resources than pods and events
+description: API servers and controllers restart and relist all objects while normal writes continue
+leavesOut: lists of resource types other than pods and events
 
 warmup: 3s # assumed
 
@@ -16,14 +16,14 @@ objects:
     resource: pods
     namespaces: 50 # assumed
     count: 5000 # assumed: a cluster of about 170 nodes
-    preload: 5000 # all exist from the start
+    preload: 5000 # all are preloaded
     size: 4KiB # test pods are about 4 KB; recorded from kube-apiserver 1.34.4 with kwok: 3.6 KB
     entropy: 0.35 # assumed
   listed-event:
     resource: events
     namespaces: 50 # assumed
     count: 5000 # assumed: one per pod, as after a rollout
-    preload: 5000 # all exist from the start
+    preload: 5000 # all are preloaded
     size: 547B # recorded from kube-apiserver 1.34.4
     entropy: 0.3 # assumed
 
@@ -36,7 +36,7 @@ sources:
     model: list
     object: listed-event
     page: 500 # kubectl and client-go page by 500; recorded: apiserver passes these pages on to etcd
-    arrivals: { kind: poisson, rate: 2/s } # assumed: twenty exporters and people reconnect within ten seconds
+    arrivals: { kind: poisson, rate: 2/s } # assumed: twenty exporters and users reconnect within ten seconds
   - name: cache-lists
     model: list
     object: listed-pod

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=./profile.schema.json
 schemaVersion: 1
 name: rolling-restart
-description: Every member is restarted in turn, as during an upgrade; no acknowledged write may be lost
-leavesOut: a change of version, and the lists with which clients recover
+description: Restarts one member at a time under load, as in an upgrade. No acknowledged write may be lost
+leavesOut: version changes, and clients relisting after they reconnect
 
 warmup: 3s # assumed
 
@@ -14,13 +14,13 @@ objects:
     resource: configmaps
     namespaces: 20 # assumed
     count: 500 # assumed
-    preload: 500 # all exist from the start
+    preload: 500 # all are preloaded
     size: 2KiB # assumed
     entropy: 0.35 # assumed
 
 sources:
   - name: writes
-    model: apply # reads the current revision first, which is necessary after an unanswered write
+    model: apply # reads the current revision first, which is needed after a write with an unknown outcome
     object: item
     arrivals: { kind: poisson, rate: 50/s } # assumed
 

@@ -161,7 +161,7 @@ export class Learner {
     return {
       schemaVersion: 1,
       name,
-      description: `Learned from a cluster in ${Math.round(durationS)} seconds`,
+      description: `Workload recorded from a live cluster over ${Math.round(durationS)} seconds`,
       learned: { duration: `${Math.round(durationS)}s`, assumed, stored },
       cluster: { nodes: countOf('nodes'), pods: countOf('pods') },
       warmup: '3s',

@@ -50,7 +50,8 @@ export function profileText(nameOrFile: string): string {
     throw new UsageError(`unknown profile "${nameOrFile}": ${hint}`);
   }
   try {
-    if (!statSync(nameOrFile).isFile()) throw new UsageError(`${nameOrFile} is not a file: a profile is a YAML file`);
+    if (!statSync(nameOrFile).isFile())
+      throw new UsageError(`${nameOrFile} is not a file: pass a YAML file or a profile name`);
     return decodeText(readUserBytes(nameOrFile, INPUT_LIMITS.yamlFile));
   } catch (error) {
     if (error instanceof UsageError) throw error;
@@ -115,9 +116,9 @@ function assertKnown(parameters: readonly string[], names: readonly string[]): v
   const others = profileNames().filter((name) => parameterNames(name).includes(unknown));
   const parts = [
     ...(meant === undefined ? [] : [`did you mean ${meant}?`]),
-    ...offers.map(({ name, known }) => `${name} has ${known.join(', ')}.`),
-    ...(offers.length === 0 ? [`${names.join(', ')} has none.`] : []),
-    ...(others.length === 0 ? [] : [`It is a parameter of ${others.join(' and ')}.`]),
+    ...offers.map(({ name, known }) => `${name} accepts ${known.join(', ')}.`),
+    ...(offers.length === 0 ? [`no parameters are defined in ${names.join(', ')}.`] : []),
+    ...(others.length === 0 ? [] : [`"${unknown}" is a parameter of ${others.join(' and ')}.`]),
   ];
   throw new UsageError(`--set ${unknown}: unknown parameter; ${parts.join(' ')}`);
 }

@@ -5,7 +5,7 @@ import { OperationError, UsageError, errorMessage } from '../../common/base/erro
 import { connectControl, type ControlClient, unlessCompacted } from '../cluster/control/index.ts';
 import type { Member, MemberFaults, Target } from '../cluster/index.ts';
 import { AlarmAction } from '../../common/api/index.ts';
-import type { RunEvent } from '../results/run/index.ts';
+import { countOf, type RunEvent } from '../results/run/index.ts';
 import type { Action, Profile } from '../workload/index.ts';
 import { compactHistory } from './safety.ts';
 import { pause } from '../../common/platform/clock.ts';
@@ -20,7 +20,7 @@ export function assertActionsAllowed(profile: Profile, isOurs: boolean): void {
   const [first] = profile.actions;
   if (first === undefined || isOurs) return;
   throw new UsageError(
-    `${profile.name} runs "${first.do}" on the members, which is allowed only for the bundled cluster and --etcd: remove --endpoints`,
+    `${profile.name} uses the action "${first.do}", which is allowed only on members that etcdmark starts (the bundled cluster or --etcd): remove --endpoints`,
   );
 }
 
@@ -96,12 +96,12 @@ async function perform(
       faults.pause(leader.name);
       await wait();
       faults.resume(leader.name);
-      report('fault', leader, 'resumed it (SIGCONT)');
+      report('fault', leader, 'resumed the member (SIGCONT)');
       break;
     }
     case 'restart-members':
       for (const member of target.members) {
-        report('fault', member, 'stopped it (SIGTERM)');
+        report('fault', member, 'stopped the member (SIGTERM)');
         await faults.terminate(member.name);
         await wait();
         await restart(faults, member, report);
@@ -114,7 +114,7 @@ type Report = (kind: RunEvent['kind'], member: Member, text: string, sinceMs?: n
 
 async function restart(faults: MemberFaults, member: Member, report: Report): Promise<void> {
   await faults.restart(member.name);
-  report('fault', member, 'restarted it; it serves requests');
+  report('fault', member, 'restarted the member, which is serving requests again');
 }
 
 async function defragmentAll(target: Target, control: ControlClient, clock: Clock, report: Report): Promise<void> {
@@ -132,7 +132,7 @@ async function recoverSpace(target: Target, control: ControlClient, clock: Clock
   await defragmentAll(target, control, clock, report);
   const { alarms } = await control.alarm({ action: AlarmAction.GET });
   for (const { memberId, alarm } of alarms) await control.alarm({ action: AlarmAction.DEACTIVATE, memberId, alarm });
-  report('alarm', first!, `disarmed ${alarms.length} alarms`);
+  report('alarm', first!, `disarmed ${countOf(alarms.length, 'alarm')}`);
 }
 
 export async function leaderOf(target: Target, control: ControlClient): Promise<Member> {

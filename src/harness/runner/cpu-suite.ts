@@ -29,7 +29,7 @@ export function timeCpuSuite(now = (): number => performance.now()): SuiteTimes 
   const bench = new Bench({ ...TIMES_MS, now, throws: true }).add('round', suiteRound(), { async: false });
   const { result } = bench.runSync()[0]!;
   if (result.state !== 'completed') {
-    throw new OperationError(`the speed of this machine could not be timed (${result.state}): run the command again`);
+    throw new OperationError(`the CPU benchmark did not complete (${result.state}): run the command again`);
   }
   const { mean, p50, sd } = result.latency;
   return { meanMs: mean, p50Ms: p50, stdDevMs: sd };

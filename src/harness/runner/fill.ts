@@ -101,7 +101,7 @@ export function withCompaction(profile: Profile, sizeBytes: number): Profile {
   if (sizeBytes === 0) return profile;
   return {
     ...profile,
-    description: `${profile.description}, on a database of ${formatBytes(sizeBytes)} with a compaction`,
+    description: `${profile.description} (database size ${formatBytes(sizeBytes)}, with a compaction)`,
     actions: [...profile.actions, { at: measuredMs(profile) / 4, do: 'compact', for: 0 }],
   };
 }
@@ -120,7 +120,7 @@ export function withRoomFor(
   const raised = [`--quota-backend-bytes=${quotaOf([]) + Math.ceil(2 * sizeBytes)}`, ...flags];
   if (!isNearQuota(sizeBytes, quotaOf(raised), DEFAULT_THRESHOLDS)) return raised;
   throw new UsageError(
-    `a database of ${formatBytes(sizeBytes)} leaves no room in a quota of ${formatBytes(quotaOf(raised))}: ` +
+    `the database (${formatBytes(sizeBytes)}) would be too close to or over the quota (${formatBytes(quotaOf(raised))}): ` +
       `use ${smaller} or a larger --quota-backend-bytes`,
   );
 }

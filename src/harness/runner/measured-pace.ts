@@ -24,6 +24,6 @@ export function withoutJobs(profile: Profile): Warning[] {
   const jobs = profile.sources.find((source) => source.model === 'jobs');
   if (jobs === undefined || jobs.arrivals.rate * measuredMs(profile) >= 999) return [];
   const everyS = Math.ceil(1 / jobs.arrivals.rate);
-  const text = `A job of ${profile.name} starts only every ${formatSeconds(everyS)}, and the load was shorter: use --duration ${everyS}s or more.`;
+  const text = `${profile.name} starts one job every ${formatSeconds(everyS)}, which is longer than this run. Use --duration ${everyS}s or more.`;
   return [{ code: 'fewer-jobs', text }];
 }

@@ -17,9 +17,7 @@ export function parseSlo(text: string): Slo {
   const percentile = percentileOf(`p${digits.replace(',', '.')}`);
   const limitMs = parseQuantity(limit, DURATION_MS, '--slo');
   if (percentile === undefined || limitMs === undefined) {
-    throw new UsageError(
-      `--slo: '${text}' is not an objective: write a percentile, < and a duration, such as p99<50ms`,
-    );
+    throw new UsageError(`--slo: '${text}' is not a valid SLO: use a percentile, < and a duration, such as p99<50ms`);
   }
   return { text: text.trim(), quantile: percentile === 99.9 ? 'p999' : `p${percentile}`, limitMs };
 }

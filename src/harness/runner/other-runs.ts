@@ -25,7 +25,7 @@ export async function keysOfOtherRuns(
     const isOurs = readStamp(first.value) !== undefined || first.key === `${folder}compact_rev_key`;
     if (!isOurs || !/^[0-9a-f]{8}$/.test(name)) continue;
     const { count } = await control.range({ key: folder, rangeEnd: key, countOnly: true });
-    const text = `another run has ${countOf(count, 'key')} in this cluster. If it has ended, delete them: ${deleteLine(folder, connection)}`;
+    const text = `another run has ${countOf(count, 'key')} in this cluster. If that run has ended, delete them with: ${deleteLine(folder, connection)}`;
     warnings.push({ code: 'keys-of-other-run', text });
   }
   return warnings;

@@ -83,7 +83,7 @@ async function withSettled<T>(
     const reason = fullVolume(target)?.message ?? target.failure() ?? errorMessage(error);
     await target.stop();
     signal.throwIfAborted();
-    throw new OperationError(`a member failed on its copy of the backup: ${reason}`);
+    throw new OperationError(`a member restored from the backup failed: ${reason}`);
   }
 }
 

@@ -262,7 +262,7 @@ class ProfileRun {
       return await finalAudit({ control, clock: options.clock, ...reports });
     } catch (error) {
       // After a fault the cluster may not answer. The measurement is kept, and the Run has no audit.
-      this.stopReason ??= `the final audit failed: ${errorMessage(error)}`;
+      this.stopReason ??= `the final consistency check could not be completed: ${errorMessage(error)}`;
       return undefined;
     }
   }

@@ -54,16 +54,17 @@ export async function assertSafe(
   const { alarms } = await control.alarm({});
   if (alarms.length > 0) {
     const names = alarms.map(({ alarm }) => (alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT'));
-    throw new OperationError(`this cluster has an active ${names.join(', ')} alarm: resolve it before you run a load`);
+    throw new OperationError(
+      `this cluster has an active ${names.join(', ')} alarm: resolve it before running a workload`,
+    );
   }
 }
 
 async function assertNoKubernetes(control: ControlClient, given: string | undefined): Promise<void> {
   const { prefix, unknown } = await findKubernetesPrefix(withoutCache(control), given);
-  const next = 'the load would slow Kubernetes down: add --allow-kubernetes to run anyway';
   if (unknown !== undefined) {
     throw new UsageError(
-      `cannot tell whether this cluster holds Kubernetes data, because ${unknown}. If it does, ${next}`,
+      `cannot tell whether this cluster holds Kubernetes data, because ${unknown}. If it does, the workload would slow Kubernetes down: add --allow-kubernetes to run anyway`,
     );
   }
   if (prefix === undefined) return;
@@ -71,7 +72,7 @@ async function assertNoKubernetes(control: ControlClient, given: string | undefi
   let count = 0;
   for (const key of roots) count += (await control.range({ key, rangeEnd: prefixEnd(key), countOnly: true })).count;
   throw new UsageError(
-    `this cluster holds ${countOf(count, 'Kubernetes key')} under ${roots.join(' and ')}, and ${next}`,
+    `this cluster holds ${countOf(count, 'Kubernetes key')} under ${roots.join(' and ')}, and the workload would slow Kubernetes down: add --allow-kubernetes to run anyway`,
   );
 }
 
@@ -126,7 +127,7 @@ export class ClusterMonitor {
           hasLeader: Number(leader !== 0n),
           leaderChanges: Number(leader !== this.firstLeader),
         }),
-        dbSizeQuota > 0 ? undefined : 'the default quota, and its own is unknown',
+        dbSizeQuota > 0 ? undefined : 'the default quota (the actual quota is unknown)',
       );
       if (reason !== undefined) this.onStopReason(reason);
     } catch {
@@ -161,7 +162,7 @@ export function stopReason(
 const SILENT_MS = 5_000;
 
 function silenceOf(silentMs: number): string | undefined {
-  return silentMs < SILENT_MS ? undefined : `no member has answered for ${Math.round(silentMs / 1_000)} s`;
+  return silentMs < SILENT_MS ? undefined : `no member has responded for ${Math.round(silentMs / 1_000)} s`;
 }
 
 /** Deleting a hundred thousand keys at once would hold a server's write lock for seconds. */
@@ -178,8 +179,8 @@ export async function cleanUp(
     return undefined;
   } catch (error) {
     const text =
-      `keys may remain under ${prefix}/, because the cleanup failed (${errorMessage(error)}): ` +
-      `delete them: ${deleteLine(`${prefix}/`, connection)}`;
+      `cleanup failed (${errorMessage(error)}), so keys may remain under ${prefix}/. ` +
+      `Delete them with: ${deleteLine(`${prefix}/`, connection)}`;
     return { code: 'keys-left', text };
   }
 }

@@ -183,7 +183,7 @@ export class SliceTarget {
       const bytes = Math.max(dbSizeBytes, dbInUseBytes + moreBytes);
       if (!isNearQuota(bytes, quotaBytes, DEFAULT_THRESHOLDS)) continue;
       throw new OperationError(
-        `${reading.member} would hold ${formatBytes(bytes)} of its quota of ${formatBytes(quotaBytes)}: ` +
+        `${reading.member} would use ${formatBytes(bytes)} of its ${formatBytes(quotaBytes)} quota: ` +
           'compact and defragment it, or use a smaller --database-size or --time-budget',
       );
     }

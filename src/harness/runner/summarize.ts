@@ -103,7 +103,7 @@ export function summarize(measured: Measured): RunParts {
     ...(warmup === undefined ? {} : { warmup }),
     // Finding it takes seconds of CPU time, which would disturb the load.
     steadyState: isUnfinished
-      ? { reached: null, fromS: null, text: 'the run had not ended' }
+      ? { reached: null, fromS: null, text: 'the run was still in progress' }
       : judgeSteadyState(series, profile),
     phases,
     ...(audit === undefined ? {} : { audit }),
@@ -122,15 +122,15 @@ function unseenMembers(target: Target, log: MemberLog): string[] {
 
 function warningsOf({ target, loads, audit, log, stopReason, isUnfinished = false }: Measured): RunParts['warnings'] {
   const noAudit = isUnfinished
-    ? 'the keys and watches were not audited yet'
-    : 'the cluster did not answer the final audit';
+    ? 'the consistency check has not run yet'
+    : 'the cluster did not respond to the final consistency check';
   const cutShort =
     stopReason === undefined
-      ? 'the run had not ended when this was stored'
+      ? 'the run was still in progress when this result was saved'
       : `the run was stopped early: ${stopReason}`;
-  const omitted = `the list of events leaves out ${countOf(log.omittedEvents, 'event')} of the most frequent kinds`;
+  const omitted = `the event list omits ${countOf(log.omittedEvents, 'event')} of the most frequent types`;
   const unseen = unseenMembers(target, log);
-  const noMetrics = `the metrics of ${unseen.join(', ')} cannot be read, so disk latency, database size and elections there are unknown: add --metrics-endpoints`;
+  const noMetrics = `cannot read metrics from ${unseen.join(', ')}, so disk latency, database size and leader elections are unknown there: add --metrics-endpoints`;
   return [
     ...(isUnfinished || stopReason !== undefined ? [{ code: 'cut-short', text: cutShort }] : []),
     ...errorTexts(loads).map((text) => ({ code: 'request-error', text })),
@@ -142,7 +142,7 @@ function warningsOf({ target, loads, audit, log, stopReason, isUnfinished = fals
 
 function overtakenWatches(watches: WatchReport['watches']): RunParts['warnings'] {
   const overtaken = watches.filter(({ isOvertaken }) => isOvertaken).length;
-  const text = `a compaction ended ${overtaken} of the watches that lag, so the audit could not check that they got every event`;
+  const text = `a compaction canceled ${overtaken} of the lagging watches, so the consistency check could not verify that they received every event`;
   return overtaken === 0 ? [] : [{ code: 'watch-overtaken', text }];
 }
 
@@ -227,7 +227,7 @@ const LEAST_STEADY_SECONDS = 10;
 /** Finds when response times became steady in the longest phase of constant load. */
 export function judgeSteadyState(series: readonly SeriesPoint[], profile: Profile): NonNullable<Run['steadyState']> {
   const hold = longestHold(profile);
-  if (hold === undefined) return { reached: null, fromS: null, text: 'this profile has no phase of constant load' };
+  if (hold === undefined) return { reached: null, fromS: null, text: 'this profile has no constant-load phase' };
   const points = series.filter(
     (point) => point.t >= hold.startS && endOf(point) <= hold.endS && (point.responseMs.p50 ?? 0) > 0,
   );
@@ -238,13 +238,13 @@ export function judgeSteadyState(series: readonly SeriesPoint[], profile: Profil
   const { reached, from, level } = steadyState(points.map((point) => point.responseMs.p50!));
   const fromS = points[from]!.t;
   if (!reached) {
-    const text = `response p50 did not become steady in phase "${hold.name}"; it last changed at second ${fromS}`;
+    const text = `p50 latency did not stabilize in phase "${hold.name}" (last change at ${fromS} s)`;
     return { reached, fromS: null, text };
   }
   const total = totalOf(series.filter((point) => point.t >= fromS && endOf(point) <= hold.endS));
   const text =
-    `response p50 was steady at ${level.toFixed(2)} ms from second ${fromS}: ` +
-    `${formatRate(total.ratePerS)}, response p99 ${formatMs(total.responseMs.p99 ?? 0)} over ${total.durationS} seconds`;
+    `p50 latency stabilized at ${level.toFixed(2)} ms after ${fromS} s ` +
+    `(throughput ${formatRate(total.ratePerS)} and p99 latency ${formatMs(total.responseMs.p99 ?? 0)} over the next ${total.durationS} s)`;
   return { reached, fromS, text, total };
 }
 

@@ -47,7 +47,7 @@ function frequentRequests(durationS: number): Profile {
   const written = {
     schemaVersion: 1,
     name: 'warm-up',
-    description: 'as many of the most frequent requests as the members can answer',
+    description: 'The most frequent kube-apiserver requests, without a rate limit',
     phases: [{ name: 'warm-up', kind: 'hold', duration: `${durationS}s` }],
     objects: {
       manifest: { resource: 'deployments', count: 100, size: '2KiB' },

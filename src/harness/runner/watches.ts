@@ -26,8 +26,8 @@ export function assertWatchesFit({ name, watches }: Profile, heapBytes = getHeap
   const neededBytes = count * HEAP_BYTES_PER_WATCH;
   if (neededBytes <= heapBytes) return;
   throw new UsageError(
-    `the ${formatCount(count)} watches of ${name} need more memory than Node.js may use: ` +
-      `use fewer, or set NODE_OPTIONS=--max-old-space-size=${Math.ceil(neededBytes / 2 ** 20)}`,
+    `${name} opens ${formatCount(count)} watches, which would exceed the Node.js heap limit: ` +
+      `use fewer watches, or set NODE_OPTIONS=--max-old-space-size=${Math.ceil(neededBytes / 2 ** 20)}`,
   );
 }
 
@@ -181,7 +181,7 @@ export function auditWatches(report: WatchReport, ledgers: readonly LedgerReport
       violations.push(`${name} ended: ${watch.ended}`);
     } else if (events < least) {
       gaps += least - events;
-      const text = `${name} had delivered only ${events} of ${least} events ${CATCH_UP_MS / 1_000} s after the load`;
+      const text = `${name} had delivered only ${events} of ${least} events ${CATCH_UP_MS / 1_000} s after the workload ended`;
       violations.push(text);
       late.push(text);
     } else if (events > most) {

@@ -20,6 +20,6 @@ export async function storeProfiles(
     const paths = { baseline: pathOf('baseline'), candidate: pathOf('candidate') };
     return { explanation: { ...explanation, files: paths }, notes: [] };
   } catch (error) {
-    return { explanation, notes: [`The profiles were not stored: ${errorMessage(error)}`] };
+    return { explanation, notes: [`Could not save the pprof profiles: ${errorMessage(error)}`] };
   }
 }

@@ -22,7 +22,7 @@ import { updateObject } from './write-models.ts';
 
 export const masterleaseModel = objectModel({
   name: 'masterlease',
-  summary: 'Renews the entry of a kube-apiserver among the masterleases and compares it with the published endpoints.',
+  summary: 'Renews a kube-apiserver masterlease and compares the masterleases with the published endpoints.',
   fields: {},
   picks: () => EACH_OBJECT_IN_TURN,
   start: (source, context) => onObject(source, context, (subject) => renewMasterlease(context, subject)),
@@ -93,13 +93,13 @@ function takeTurnCall(key: string, version: number, revision: number): Call {
 
 export const statusModel = clusterModel({
   name: 'status',
-  summary: 'Reads the status of a member, as kube-apiserver does to report the database size.',
+  summary: 'Reads member status, as kube-apiserver does to report the database size.',
   start: () => () => once({ class: 'status', method: 'status', request: {} }),
 });
 
 export const healthModel = clusterModel({
   name: 'health',
-  summary: 'Reads one key, as the health check of kube-apiserver does.',
+  summary: 'Reads one key, as the kube-apiserver health check does.',
   start: (_source, { keyspace }) => {
     const key = `${keyspace.prefix}/health`;
     return () => once({ class: 'health', method: 'range', request: { key } });

@@ -89,7 +89,7 @@ function withSystem(profile: Profile): Profile {
     if (whole.pipelines === undefined) return withPipelines(whole, source, source.system);
     throw new MistakeError(
       ['sources', profile.sources.indexOf(source), 'system'],
-      `${profile.name}: only one source can have the system tekton or argo: add the jobs of "${source.name}" to the first`,
+      `${profile.name}: only one source can use system tekton or argo: merge the jobs of "${source.name}" into the first one`,
     );
   }, profile);
 }
@@ -107,7 +107,7 @@ function withRounds(profile: Profile): Profile {
       if (kind.count > 0 || kind.preload > 0) {
         throw new MistakeError(
           ['objects', name],
-          `${profile.name}: source "${source.name}" sets count and preload of object "${name}": remove them, or give it an object of its own`,
+          `${profile.name}: source "${source.name}" computes count and preload for object "${name}": remove both keys, or give the source its own object`,
         );
       }
       objects[name] = { ...kind, ...numbers };
@@ -119,7 +119,7 @@ function withRounds(profile: Profile): Profile {
   if (roundMs === 0) {
     throw new MistakeError(
       ['phases'],
-      `${profile.name} has no phases: add one, or a source of the model rollout or jobs`,
+      `${profile.name} has no phases: add one, or add a source with model rollout or jobs`,
     );
   }
   return { ...profile, objects, sources, phases: [{ kind: 'hold', name: 'load', duration: roundMs, level: 1 }] };
@@ -307,7 +307,7 @@ function checkProfile(profile: Profile): void {
     if (object.preload > object.count) {
       throw new MistakeError(
         ['objects', name, 'preload'],
-        `${profile.name}: objects.${name}: preload ${object.preload} must not be above count ${object.count}`,
+        `${profile.name}: objects.${name}: preload ${object.preload} must not exceed count ${object.count}`,
       );
     }
   }
@@ -326,7 +326,7 @@ function checkProfile(profile: Profile): void {
     if ((watch.behind ?? 0) > preloaded) {
       throw new MistakeError(
         path.with(-1, 'behind'),
-        `${profile.name}: watch "${watch.name}" starts ${watch.behind} revisions behind, but the preload has only ${preloaded}: preload more objects`,
+        `${profile.name}: watch "${watch.name}" starts ${watch.behind} revisions behind, but the preload writes only ${preloaded}: preload more objects`,
       );
     }
   }

@@ -23,7 +23,7 @@ export class RevisionChecker {
       this.regressions++;
       if (this.violations.length < MOST_LINES) {
         const what = wrote ? 'a write' : 'a request';
-        this.violations.push(`${what} sent after revision ${highestAtSend} was answered with revision ${revision}`);
+        this.violations.push(`${what} sent after revision ${highestAtSend} returned revision ${revision}`);
       }
     }
     if (revision > this.highest) this.highest = revision;

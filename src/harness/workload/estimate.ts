@@ -83,7 +83,7 @@ export function silentSourcesText(options: DryRunOptions): string | undefined {
     return operation === undefined && plan.closed.length === 0 ? `"${source.name}"` : [];
   });
   if (names.length === 0) return undefined;
-  return `Nothing is sent by ${names.join(', ')} in the ${measuredMs(profile) / 1_000} s that are measured: raise the rate, or lengthen the phases.`;
+  return `No requests are sent by ${names.join(', ')} in the ${measuredMs(profile) / 1_000} s measurement period. Raise the rate, or lengthen the phases.`;
 }
 
 interface Sums {

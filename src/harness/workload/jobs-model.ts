@@ -32,7 +32,7 @@ const fields = {
   /** How many run at a time. */
   jobs: countUpTo(MOST_JOBS),
   /** From the creation of a Job to its deletion. */
-  jobDuration: DurationSchema.refine((ms) => ms >= 1_000, { error: 'a job takes 1s or more' }),
+  jobDuration: DurationSchema.refine((ms) => ms >= 1_000, { error: 'the job duration must be at least 1s' }),
   /** The rate limit of the Job controller. Without it, jobs never wait for the controller. */
   controllerQps: QpsSchema.optional(),
   bindAfter: DurationSchema,
@@ -57,12 +57,14 @@ export type JobsSource = RoundSource<'jobs', typeof fields>;
 
 export const jobsModel = roundModel({
   name: 'jobs',
-  summary: 'Keeps a number of Jobs running: they exist from the start, and each one that ends is replaced.',
+  summary: 'Keeps a fixed number of Jobs running. The Jobs are preloaded, and each finished Job is replaced.',
   fields,
   check: (source, assertKind) => {
     const kinds = [source.object, source.ownerObject, source.eventObject];
     kinds.forEach(assertKind);
-    return new Set(kinds).size < kinds.length ? 'pods, Jobs and events need an object each' : systemMistake(source);
+    return new Set(kinds).size < kinds.length
+      ? 'pods, Jobs and events must each use a separate object'
+      : systemMistake(source);
   },
   round: (source) => {
     const { object, ownerObject, jobs } = source;
@@ -100,9 +102,8 @@ function systemMistake(source: JobsSource): string | undefined {
       : 'tasks, object sizes and keep-finished apply only to pipelines: set system=tekton or system=argo';
   }
   if (tasks === undefined || keepFinished === undefined) return `system ${system} needs tasks and keepFinished`;
-  if (controllerQps !== undefined)
-    return `${system} does not use the Job controller: leave out its limit, controller-qps`;
-  return kubelet === 'real' ? undefined : `the writes of ${system} are known only for real kubelets: leave out kubelet`;
+  if (controllerQps !== undefined) return `${system} does not use the Job controller: remove controller-qps`;
+  return kubelet === 'real' ? undefined : `${system} is modeled only with real kubelets: remove the kubelet setting`;
 }
 
 /** With the wait for the controller. Source: Little's law. */
@@ -126,7 +127,7 @@ function keptTime(typed: unknown, context: z.RefinementCtx): unknown {
     context.addIssue({
       code: 'custom',
       message:
-        'runs that are never deleted fill any quota: write the time between two clean-ups, such as 30d, or 0 to keep none',
+        'runs that are never deleted fill any quota: use the cleanup interval, such as 30d, or 0 to keep no finished runs',
     });
   }
   return typed === 0 || typed === '0' ? '0s' : typed;

@@ -23,7 +23,7 @@ export const KUBELET_WRITES = {
 
 /** A whole number from 1 to `most`. */
 export function countUpTo(most: number): z.ZodType<number, number | string> {
-  const error = `write a whole number from 1 to ${most.toLocaleString('en')}`;
+  const error = `must be a whole number from 1 to ${most.toLocaleString('en')}`;
   return numeric(z.int({ error }).min(1, { error }).max(most, { error }), COUNT);
 }
 

@@ -20,7 +20,7 @@ type LeaseSource = ObjectSource<'lease', typeof fields>;
 
 export const leaseModel = objectModel({
   name: 'lease',
-  summary: 'Grants a lease, binds a key to it, keeps the lease alive and revokes it, as holders of locks do.',
+  summary: 'Grants a lease, attaches a key, keeps the lease alive and revokes it, as a lock holder does.',
   fields,
   picks: () => NEW_OBJECT,
   start: (source, context) => onObject(source, context, (subject) => leaseLife(source, subject)),

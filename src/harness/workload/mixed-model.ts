@@ -23,7 +23,7 @@ import { PositiveSchema, ShareSchema } from './quantities.ts';
 
 export const mixedModel = objectModel({
   name: 'mixed',
-  summary: 'Plain Puts and Ranges, as load tools send them; `reads` is the share of Ranges.',
+  summary: 'Sends plain Put and Range requests, as benchmark tools do. `reads` is the fraction of Range requests.',
   fields: {
     reads: ShareSchema,
     /** Pads keys to this length. */

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { NameSchema } from './schema.ts';
 
-const DefaultSchema = z.union([z.string(), z.number()], { error: 'write a number or a text, such as 200 or 20s' });
+const DefaultSchema = z.union([z.string(), z.number()], { error: 'must be a number or a string, such as 200 or 20s' });
 
 export const ParametersSchema = z.record(
   NameSchema,
@@ -59,7 +59,7 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
       mistake(path, `unknown parameter "${name}": add it under parameters${others}`);
     } else if (within !== undefined) {
       used.add(within);
-      mistake(path, `a parameter stands for a whole value: write $${within} alone, and its unit in its default`);
+      mistake(path, `a parameter must be the entire value: use $${within} on its own, and put the unit in its default`);
     }
     return text;
   };
@@ -73,14 +73,18 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
   const data = fill(written, []);
   // After a misspelt reference, its parameter is unused too.
   const unused = mistakes.length > 0 ? [] : [...declared.keys()].filter((name) => !used.has(name));
-  for (const name of unused) mistake(['parameters', name], `it is not used: write $${name} as a value, or remove it`);
+  for (const name of unused)
+    mistake(['parameters', name], `unused parameter: use $${name} as a value, or remove the parameter`);
   for (const [name, declaration] of declared) {
     for (const condition of Object.keys(defaultsWith(declaration))) {
       if (declared.has(/^(.+?)=./.exec(condition)?.[1] ?? '')) continue;
-      mistake(['parameters', name, 'defaultWith', condition], 'write another parameter and its value, as NAME=VALUE');
+      mistake(
+        ['parameters', name, 'defaultWith', condition],
+        'the key must be NAME=VALUE, where NAME is another parameter',
+      );
     }
   }
-  if (declared.size === 0 && 'whenSet' in written) mistake(['whenSet'], 'it needs parameters that can be set');
+  if (declared.size === 0 && 'whenSet' in written) mistake(['whenSet'], 'requires at least one entry under parameters');
   return { data, mistakes, names };
 }
 

@@ -42,7 +42,7 @@ const fields = {
 
 export const podModel = objectModel({
   name: 'pod',
-  summary: 'The life of a pod that runs one job, from its creation to its deletion.',
+  summary: 'Simulates the lifecycle of a pod that runs one job, from creation to deletion.',
   fields,
   picks: () => NEW_OBJECT,
   check: ({ ownerObject, events, eventObject, eventLease }, assertKind) => {

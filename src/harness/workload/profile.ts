@@ -49,7 +49,7 @@ export const ThresholdSchema = z.strictObject({
     .string()
     .regex(
       THRESHOLD_METRIC,
-      'a metric is total or operations.CLASS, and a figure, such as total.responseMs.p95; or server.dbSizeBytes, server.dbInUseBytes or server.walSizeBytes',
+      'unknown metric: use total.STAT or operations.CLASS.STAT (such as total.responseMs.p95), server.dbSizeBytes, server.dbInUseBytes or server.walSizeBytes',
     ),
   comparison: z.enum(['<', '<=', '>', '>=', '=']),
   value: numeric(z.number()),
@@ -71,7 +71,7 @@ const WrittenThresholdSchema = ThresholdSchema.extend({ value: z.union([z.number
     const { dimension, unit, example } = VALUE_UNITS.find(({ metric }) => metric.test(threshold.metric))!;
     const { value: written, metric } = threshold;
     if (typeof written === 'number') return { ...threshold, value: written };
-    const mistake = (): string => `"${written}" is no value of ${metric}: write one such as ${example}`;
+    const mistake = (): string => `"${written}" is not a valid value for ${metric}: use a value such as ${example}`;
     const read = reader((text) => parseInUnit(text, dimension, unit), mistake, ['value']);
     return { ...threshold, value: read(written, context) };
   },
@@ -164,10 +164,13 @@ export type Action = z.infer<typeof ActionSchema>;
 export function profileJsonSchema(): Readonly<Record<string, unknown>> {
   return z.toJSONSchema(ProfileSchema, {
     io: 'input',
+    reused: 'ref',
     // A parameter can stand for a quantity or a choice.
     override: ({ jsonSchema }) => {
       const { pattern, enum: choices, examples } = jsonSchema;
-      if (examples !== undefined && pattern !== undefined) jsonSchema.pattern = `${pattern}|${REFERENCE.source}`;
+      if (examples !== undefined && pattern !== undefined && !pattern.endsWith(REFERENCE.source)) {
+        jsonSchema.pattern = `${pattern}|${REFERENCE.source}`;
+      }
       if (choices === undefined) return;
       delete jsonSchema.enum;
       jsonSchema.anyOf = [{ enum: choices }, { pattern: REFERENCE.source }];
@@ -182,7 +185,7 @@ export function profileJsonSchema(): Readonly<Record<string, unknown>> {
 export function parseProfile(data: unknown, where: string, set?: Readonly<Record<string, string>>): Profile {
   if (!isRecord(data)) {
     throw new UsageError(
-      `${where} is not a profile: write a YAML mapping with schemaVersion, name, description and phases`,
+      `${where} is not a profile: expected a YAML mapping with schemaVersion, name, description and phases`,
     );
   }
   const version = data['schemaVersion'];
@@ -271,7 +274,7 @@ function describeIssue(issue: Issue, data: unknown): string {
   if (issue.code === 'invalid_type' && valueAt(issue.path, data) === undefined) return `${place}missing`;
   if (issue.code === 'invalid_value') {
     // YAML takes a bare > for the start of a folded text.
-    const quotes = issue.values.includes('>') ? ', each with quotes' : '';
+    const quotes = issue.values.includes('>') ? ' (in quotes)' : '';
     return `${place}${describeValue(valueAt(issue.path, data))}; allowed: ${issue.values.map(String).join(', ')}${quotes}`;
   }
   return `${place}${issue.message}`;

@@ -19,7 +19,7 @@ export const RateSchema = withUnit('rate', RATE_PER_S, '/s, /min, /h', '200/s');
 /** In bytes. */
 export const SizeSchema = withUnit('size', SIZE_BYTES, 'B, kB, MB, GB, KiB, MiB, GiB', '4KiB');
 
-const IN_PERCENT = 'write a share in percent, such as "5%"';
+const IN_PERCENT = 'must be a percentage, such as "5%"';
 /** `5%`, parsed to 0.05. */
 export const PercentSchema = z.string({ error: IN_PERCENT }).transform(reader(parserOf(SHARE), () => IN_PERCENT));
 
@@ -39,11 +39,15 @@ function withUnit(name: string, dimension: Dimension, usual: string, example: st
   const mistake = (text: string): string => {
     const unit = /^[\d.]+\s*(\D*)$/.exec(text.trim())?.[1];
     const wrong = unit === undefined ? `"${text}" is not a ${name}` : `unknown unit "${unit}" in ${name} "${text}"`;
-    return `${wrong}: write a number and one of ${usual}`;
+    return `${wrong}: use a number followed by one of ${usual}`;
   };
   return z
-    .string({ error: `write a ${name} with its unit, such as "${example}"` })
-    .meta({ description: `A ${name}: a number and one of ${usual}`, pattern: '^[\\d.].*\\D$', examples: [example] })
+    .string({ error: `must be a ${name} with a unit, such as "${example}"` })
+    .meta({
+      description: `A ${name}: a number followed by one of ${usual}`,
+      pattern: '^[\\d.].*\\D$',
+      examples: [example],
+    })
     .transform(reader(parserOf(dimension), mistake));
 }
 

@@ -61,7 +61,7 @@ export const listModel = objectModel({
     ...CONSISTENCY,
   },
   check: ({ atLeastOnce, arrivals }) =>
-    atLeastOnce && arrivals.kind !== 'constant' ? 'atLeastOnce needs arrivals of the kind constant' : undefined,
+    atLeastOnce && arrivals.kind !== 'constant' ? 'atLeastOnce requires constant arrivals' : undefined,
   picks: () => NO_OBJECT,
   start: (source, { keyspace }) => {
     const space = keyspace.of(source.object);
@@ -98,7 +98,7 @@ export const countModel = objectModel({
 
 export const watchModel = objectModel({
   name: 'watch',
-  summary: 'Opens a watch of a resource, and closes it as soon as it is created.',
+  summary: 'Opens a watch on a resource and closes it as soon as it is created.',
   fields: {},
   picks: () => NO_OBJECT,
   start: (source, { keyspace }) => {

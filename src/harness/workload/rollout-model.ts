@@ -32,12 +32,14 @@ export type RolloutSource = RoundSource<'rollout', typeof fields>;
 
 export const rolloutModel = roundModel({
   name: 'rollout',
-  summary: 'Applies Deployments, and writes their ReplicaSets, pods and events at the pace of the controllers.',
+  summary:
+    'Applies Deployments, then writes their ReplicaSets, pods and events at the rate that the controllers allow.',
   fields,
   check: (source, assertKind) => {
     const kinds = Object.values(kindsOf(source));
     kinds.forEach(assertKind);
-    if (new Set(kinds).size < kinds.length) return 'Deployments, ReplicaSets, pods and events need an object each';
+    if (new Set(kinds).size < kinds.length)
+      return 'Deployments, ReplicaSets, pods and events must each use a separate object';
     const pods = source.deployments * source.replicas;
     if (pods <= MOST_PODS) return undefined;
     return `deployments times replicas is ${pods.toLocaleString('en')} pods; the maximum is ${MOST_PODS.toLocaleString('en')}`;

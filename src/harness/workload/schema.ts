@@ -14,12 +14,15 @@ import {
 
 export const NameSchema = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9-]*$/, 'a name consists of lower-case letters, digits and dashes');
+  .regex(
+    /^[a-z0-9][a-z0-9-]*$/,
+    'must contain only lowercase letters, digits and dashes, and start with a letter or digit',
+  );
 
 /** What each value begins with: see value.ts. */
 export const STAMP_BYTES = 24;
 
-const phaseDuration = DurationSchema.refine((ms) => ms > 0, { error: 'the duration of a phase must be above 0' });
+const phaseDuration = DurationSchema.refine((ms) => ms > 0, { error: 'the phase duration must be greater than 0' });
 
 const named = { name: NameSchema, duration: phaseDuration };
 const level = numeric(z.number().nonnegative());
@@ -69,7 +72,7 @@ export const PerSchema = z.enum(['node', 'pod']).optional();
 const MOST_VALUE_BYTES = DEFAULT_MAX_REQUEST_BYTES - 1024;
 /** Every value starts with a stamp. */
 export const valueSize = SizeSchema.refine((bytes) => bytes >= STAMP_BYTES && bytes <= MOST_VALUE_BYTES, {
-  error: `the size of a value must be from ${STAMP_BYTES} B to ${MOST_VALUE_BYTES} B`,
+  error: `the value size must be between ${STAMP_BYTES} B and ${MOST_VALUE_BYTES} B`,
 });
 
 const MeasuredSizeSchema = z
@@ -86,7 +89,7 @@ const MeasuredSizeSchema = z
   .refine(
     ({ min, p10, p25, p50, p75, p90, p99, max }) =>
       [p10, p25, p50, p75, p90, p99, max].every((size, i) => size >= [min, p10, p25, p50, p75, p90, p99][i]!),
-    { error: 'size needs min <= p10 <= p25 <= p50 <= p75 <= p90 <= p99 <= max' },
+    { error: 'size must satisfy min <= p10 <= p25 <= p50 <= p75 <= p90 <= p99 <= max' },
   );
 
 /** A kind of object: where its keys are, how many there are, how large and how random its values are. */
@@ -94,7 +97,10 @@ export const ObjectSchema = z.strictObject({
   /** The resource in the key: `pods` in /registry/pods/default/x. */
   resource: z
     .string()
-    .regex(/^[a-z\d][a-z\d./-]*$/, 'a resource consists of lower-case letters, digits, dots, slashes and dashes'),
+    .regex(
+      /^[a-z\d][a-z\d./-]*$/,
+      'must contain only lowercase letters, digits, dots, slashes and dashes, and start with a letter or digit',
+    ),
   /** 0: the keys contain no namespace. */
   namespaces: CountSchema.prefault(0),
   /** How many objects sources can choose from. Sources that create new objects number them from here. */
@@ -105,7 +111,7 @@ export const ObjectSchema = z.strictObject({
   size: z.union([
     valueSize,
     z.strictObject({ p50: valueSize, p99: valueSize, max: valueSize }).refine((s) => s.p50 <= s.p99 && s.p99 <= s.max, {
-      error: 'size needs p50 <= p99 <= max',
+      error: 'size must satisfy p50 <= p99 <= max',
     }),
     /** Sizes that were measured, in ascending order. Between them, sizes are interpolated. */
     MeasuredSizeSchema,

@@ -29,8 +29,8 @@ export function writeChains(given: Profile, cycleMs: number, seed: number): Writ
   const profile = fitToCycle(withoutLeadIn(given), cycleMs);
   const stepsOf = rehearsal(profile, keyspaceOf(profile, '/probe', seed));
   const chains: { atMs: number; bytes: number[] }[] = [];
-  const refuse = (why: string): never => {
-    throw new UsageError(`profile ${profile.name} ${why}: use another --profile, or --rate`);
+  const refuse = (problem: string): never => {
+    throw new UsageError(`${problem}: use another --profile, or --rate`);
   };
   const add = (operation: Operation): void => {
     let afterMs = 0;
@@ -41,15 +41,16 @@ export function writeChains(given: Profile, cycleMs: number, seed: number): Writ
       if (bytes.length === 0) chains.push({ atMs: (operation.atMs + afterMs) % cycleMs, bytes });
       bytes.push(ENTRY_BYTES + valueBytes(step.call));
     }
-    if (chains.length > MOST_CHAINS) refuse('has more writes than a probe can schedule');
+    if (chains.length > MOST_CHAINS) refuse(`profile ${profile.name} has more writes than a probe can schedule`);
   };
   const plan = planOperations(profile, seed);
   for (let operation = plan.next(); operation !== undefined; operation = plan.next()) add(operation);
   for (const loop of plan.closed) {
-    const limit = loop.limit ?? refuse(`has no rate for '${profile.sources[loop.source]!.name}'`);
+    const limit =
+      loop.limit ?? refuse(`profile ${profile.name} has no rate for '${profile.sources[loop.source]!.name}'`);
     for (let atMs = limit(); atMs !== undefined; atMs = limit()) add(loop.next(atMs));
   }
-  if (chains.length === 0) refuse('writes nothing in this time');
+  if (chains.length === 0) refuse(`profile ${profile.name} sends no writes during the probe`);
   return chains.sort((a, b) => a.atMs - b.atMs);
 }
 

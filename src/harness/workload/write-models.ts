@@ -33,7 +33,7 @@ import { ShareSchema } from './quantities.ts';
 
 export const applyModel = objectModel({
   name: 'apply',
-  summary: 'kubectl apply: reads an object, then creates or updates it, or writes nothing if it is unchanged.',
+  summary: 'Reads an object, then creates or updates it, as kubectl apply does. Unchanged objects are not written.',
   fields: { unchanged: ShareSchema.prefault(0) },
   picks: () => RANDOM_OBJECT,
   start: (source, context) =>
@@ -42,7 +42,7 @@ export const applyModel = objectModel({
 
 export const updateModel = objectModel({
   name: 'update',
-  summary: 'Updates an object from the revision that the writer knows, with one Txn and a retry after a conflict.',
+  summary: 'Updates an object with one Txn against its last known revision, and retries after a conflict.',
   fields: { pick: z.enum(['round-robin', 'uniform']).default('round-robin') },
   picks: ({ pick }) => (pick === 'uniform' ? RANDOM_OBJECT : EACH_OBJECT_IN_TURN),
   start: (source, context) => onObject(source, context, (subject) => writeObject(subject, 0)),
@@ -50,7 +50,7 @@ export const updateModel = objectModel({
 
 export const createModel = objectModel({
   name: 'create',
-  summary: 'Creates new objects, under a shared lease if `lease` is set, as events are written.',
+  summary: 'Creates new objects. If `lease` is set, they share a lease, as Kubernetes events do.',
   fields: {
     lease: SharedLeaseSchema.optional(),
     /** Share of the operations that update an earlier object of this source instead of creating one. */

@@ -28,18 +28,21 @@ export const learnCommand = defineCommand({
   name: 'learn',
   summary: SUMMARIES.learn,
   examples: [
-    ['learn --endpoints 10.0.0.1:2379 --apiserver ~/.kube/config', 'Writes and reads of five minutes, as learned.yaml'],
+    [
+      'learn --endpoints 10.0.0.1:2379 --apiserver ~/.kube/config',
+      'Record five minutes of reads and writes in learned.yaml',
+    ],
     [
       'learn --endpoints 10.0.0.1:2379 --for 30m --output monday.yaml',
-      'A longer time; run, gate and plan take the file',
+      'Record for 30 minutes. Use the profile with run, gate or plan',
     ],
   ],
   options: {
     ...CLUSTER_OPTIONS,
-    apiserver: option('--apiserver', text('URL|KUBECONFIG'), 'Also learn which kinds are read, from its metrics'),
-    durationS: option('--for', measuredSeconds, 'How long to watch', '5m'),
-    maxRate: option('--max-mib-per-s', mibPerSecond, 'Refuse if the watch would transfer more than this', '20'),
-    output: writes('file', option('--output', text('FILE'), 'The new profile', 'learned.yaml')),
+    apiserver: option('--apiserver', text('URL|KUBECONFIG'), 'Get reads per resource type from kube-apiserver metrics'),
+    durationS: option('--for', measuredSeconds, 'How long to watch the cluster', '5m'),
+    maxRate: option('--max-mib-per-s', mibPerSecond, 'Do not start if the estimated watch traffic exceeds this', '20'),
+    output: writes('file', option('--output', text('FILE'), 'Profile file to write', 'learned.yaml')),
   },
   run: async ({ apiserver, durationS, maxRate, output, json, ...args }, context) => {
     const { clock, progress, signal, stdout, stderr } = context;
@@ -50,7 +53,7 @@ export const learnCommand = defineCommand({
     const proxy = members.find(({ isProxy }) => isProxy);
     if (proxy !== undefined && apiserver === undefined) {
       stderr.write(
-        `${proxy.name} is etcd's grpc-proxy, so the profile will have no reads: name the members, or add --apiserver.\n`,
+        `${proxy.name} is an etcd grpc-proxy, so the profile will not include reads. Pass the members to --endpoints, or add --apiserver.\n`,
       );
     }
 
@@ -66,7 +69,7 @@ export const learnCommand = defineCommand({
       ).catch(() => undefined);
       if (counts === undefined && apiserver === undefined) {
         stderr.write(
-          'The metrics cannot be read, so the profile will have no reads: add --metrics-endpoints or --apiserver.\n',
+          'Cannot read etcd metrics, so the profile will not include reads. Add --metrics-endpoints or --apiserver.\n',
         );
       }
       return counts?.reduce((sum, count) => sum + count, 0);
@@ -90,13 +93,13 @@ export const learnCommand = defineCommand({
         keyPrefix: connection.keyPrefix,
         rangesServed,
         onCost: (bytesPerS) => {
-          const cost = `The watch transfers about ${formatBytes(bytesPerS)}/s from one member`;
+          const traffic = `${formatBytes(bytesPerS)}/s`;
           if (bytesPerS > maxRate * 2 ** 20) {
             throw new OperationError(
-              `${cost}, more than --max-mib-per-s ${maxRate} allows: raise it, or learn at a quiet time`,
+              `the watch would transfer about ${traffic} from one member, which exceeds --max-mib-per-s ${maxRate}: raise the limit, or retry when the cluster is less busy`,
             );
           }
-          stderr.write(`${cost}.\n`);
+          stderr.write(`The watch will transfer about ${traffic} from one member.\n`);
           progress.begin(watching);
         },
         onWarning: (warning) => progress.note(warning),
@@ -104,8 +107,10 @@ export const learnCommand = defineCommand({
           progress.update({ phase: watching.phase, elapsedS, leftS: Math.max(0, durationS - elapsedS) }),
       });
       parseProfile(profile, output);
-      const head = `# Learned by etcdmark ${context.version}. It has kinds, numbers, lengths and rates, but no key, name or value.\n`;
-      const caveat = signal.aborted ? 'The watch was interrupted, so this profile covers only a part of --for.\n' : '';
+      const head = `# Learned by etcdmark ${context.version}. Contains resource types, counts, sizes and rates, but no keys, names or values.\n`;
+      const caveat = signal.aborted
+        ? 'The watch was interrupted, so this profile covers less time than --for requested.\n'
+        : '';
       stderr.write(caveat);
       await context.save('--output', output, head + (caveat && `# ${caveat}`) + stringify(profile));
       const word = printable(shellWord(output));
@@ -127,6 +132,7 @@ function nameOf(path: string): string {
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, '-')
     .replace(/^-+|-+$/g, '');
-  if (name === '') throw new UsageError(`--output ${path}: name the file with letters, such as learned.yaml`);
+  if (name === '')
+    throw new UsageError(`--output ${path}: the file name must contain a letter or digit, such as learned.yaml`);
   return name;
 }

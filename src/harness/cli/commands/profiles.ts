@@ -20,20 +20,20 @@ export const profilesCommand = defineCommand({
   name: 'profiles',
   summary: SUMMARIES.profiles,
   examples: [
-    ['profiles', 'The profiles that come with etcdmark'],
-    ['profiles show kubectl-apply-storm', 'One profile in full, with its parameters and the source of every number'],
-    ['profiles check my-load.yaml', 'Whether a file is a valid profile, and what is wrong with it'],
-    ['profiles schema', 'The JSON Schema of profiles, for an editor'],
+    ['profiles', 'List the built-in profiles'],
+    ['profiles show kubectl-apply-storm', 'Print a profile, with its parameters and a source for each number'],
+    ['profiles check my-load.yaml', 'Validate a profile file and list its errors'],
+    ['profiles schema', 'Print the JSON Schema for editor completion and validation'],
   ],
   options: {
     action: option('action', oneOf(['list', 'show', 'check', 'schema']), 'list, show, check or schema', 'list'),
-    name: option('profile', text('PROFILE'), 'Name or file of a profile, for show and check'),
+    name: option('profile', text('PROFILE'), 'Profile name or file (for show and check)'),
   },
   run: async ({ action, name, json }, context) => {
     const { stdout, stderr } = context;
     if (action === 'list') await print(shippedProfiles(), { json }, context);
     else if (action === 'schema') stdout.write(jsonText(profileJsonSchema()));
-    else if (name === undefined) throw new UsageError(`profiles ${action} needs the name or file of a profile`);
+    else if (name === undefined) throw new UsageError(`profiles ${action} requires a profile name or file`);
     else if (action === 'show') {
       const profile = loadProfile(name);
       stdout.write(json ? jsonText(profile) : profileText(name));
@@ -64,7 +64,7 @@ function checkedClasses(profile: Profile, name: string): string[] {
   for (const { metric } of profile.thresholds) {
     const named = /^operations\.(.+?)\.(?:errorsByCode\.|responseMs\.|serviceMs\.)?\w+$/.exec(metric)?.[1];
     if (named === undefined || classes.includes(named)) continue;
-    throw new UsageError(`${name}: ${metric}: unknown class '${named}'; this profile has ${oneOfText(classes)}`);
+    throw new UsageError(`${name}: ${metric}: unknown request class '${named}'; use ${oneOfText(classes)}`);
   }
   return classes;
 }

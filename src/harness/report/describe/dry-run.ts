@@ -1,28 +1,43 @@
 /** What a run would send. */
-import { countOf, formatBytes, formatRate, formatSeconds } from '../../results/run/index.ts';
-import { answer, type Blocks, type Fact, facts, note, paragraph, section } from '../blocks.ts';
+import { countOf, formatBytes, formatCount, formatRate, formatSeconds } from '../../results/run/index.ts';
+import { answer, type Blocks, facts, note, paragraph, section, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { coverageText, leftOutText, paceText } from './pace.ts';
 import { joined } from './parts.ts';
 
 export function describeDryRun(plan: ResultOf<'dry-run'>): Blocks {
-  const sources = plan.sources.map(({ source, requests, requestsPerS = 0, writtenBytes = 0, clients }): Fact => [
-    source,
+  const sources = plan.sources.map(({ source, requests, requestsPerS, writtenBytes = 0, clients = 0 }) =>
     requests === undefined
-      ? `${clients} clients that each wait for the answer before the next request`
-      : `${countOf(requests, 'request')}, ${formatRate(requestsPerS)}, ${formatBytes(writtenBytes)} written`,
-  ]);
-  const faults = plan.actions.map(({ atS, do: action, forS }): Fact => [
+      ? [
+          `${source} (${countOf(clients, 'client')})`,
+          '–',
+          requestsPerS === undefined ? 'unlimited' : `up to ${formatRate(requestsPerS)}`,
+          '–',
+        ]
+      : [source, formatCount(requests), formatRate(requestsPerS ?? 0), formatBytes(writtenBytes)],
+  );
+  const hasClosedLoop = plan.sources.some(({ requests }) => requests === undefined);
+  const actions = plan.actions.map(({ atS, do: action, forS }) => [
     action,
-    `${formatSeconds(atS)} after the warm-up${forS > 0 ? `, for ${formatSeconds(forS)}` : ''}`,
+    formatSeconds(atS),
+    forS > 0 ? formatSeconds(forS) : '–',
   ]);
   return [
     answer({ subject: 'Dry run', text: `${plan.profile} would run for ${formatSeconds(plan.durationS)}.` }),
     paragraph(joined([paceText(plan), coverageText(plan)], ' ')),
-    paragraph(`Before the load: ${countOf(plan.preloadedKeys, 'key')} (${formatBytes(plan.preloadedBytes)}).`),
-    paragraph(`Watches: ${plan.watches}.`),
-    section('Load', facts(sources)),
-    section('Faults', facts(faults)),
+    section(
+      'Setup',
+      facts([
+        ['Preload', `${countOf(plan.preloadedKeys, 'key')} (${formatBytes(plan.preloadedBytes)})`],
+        ['Watches', formatCount(plan.watches)],
+      ]),
+    ),
+    section(
+      'Workload',
+      table({ columns: ['Source', 'Requests', 'Rate', 'Written'], rows: sources }),
+      hasClosedLoop && note('Each client waits for a response before its next request, so totals depend on latency.'),
+    ),
+    section('Faults', table({ columns: ['Action', 'Time after warm-up', 'Duration'], rows: actions })),
     note(leftOutText(plan.leavesOut)),
   ];
 }

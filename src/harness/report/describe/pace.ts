@@ -21,42 +21,57 @@ export function coverageText({ rollout }: Pace): string {
   const share = roughly(rollout?.sentShare ?? 1);
   if (share === 1) return '';
   return share < 1
-    ? `The load is the first ${formatShare(share)} of the rollout; leave out --duration for all of it.`
-    : `The load repeats the rollout: ${formatNumber(share)} times in all.`;
+    ? `The workload covers the first ${formatShare(share)} of the rollout. Omit --duration to run all of it.`
+    : `The workload runs the rollout ${formatNumber(share)} times.`;
 }
 
 export function leftOutText(leavesOut: string | undefined): string {
-  return leavesOut === undefined ? '' : `This load leaves out ${leavesOut.replace(/\.$/, '')}.`;
+  return leavesOut === undefined ? '' : `Not included in this workload: ${leavesOut.replace(/\.$/, '')}.`;
 }
 
 function rolloutText(rollout: RolloutPace): string {
-  const { deployments, replicas, change, durationS, readyS, leastReadyS, decidedBy, etcdWriteMs = 0 } = rollout;
-  const what =
-    change === 'new' ? countOf(deployments, 'new Deployment') : `a new image to ${countOf(deployments, 'Deployment')}`;
-  const [whole, ready] = [formatSeconds(roughly(durationS)), formatSeconds(roughly(readyS))];
-  const time = `${decidedBy === undefined ? 'at least' : 'about'} ${whole}${ready === whole ? '' : `; all are ready after ${ready}`}`;
-  const limit = `${formatCount(rollout.controllerQps)} requests a second`;
-  const write = `${formatMs(etcdWriteMs)} for a write`;
-  const why = {
-    controllers: `The controllers’ limit of ${limit} decides that, not etcd, which takes ${write}.`,
-    etcd: `etcd decides that, with ${write}: at the controllers’ limit of ${limit}, all could be ready after ${formatSeconds(roughly(leastReadyS))}.`,
-    neither: `Neither etcd nor the controllers’ limit of ${limit} decides that, but kubectl, kube-apiserver and the start of the pods.`,
-    unknown: `That is with the controllers’ limit of ${limit}. Only a run that ends without errors tells whether etcd keeps up.`,
-  }[decidedBy ?? 'unknown'];
-  return `The rollout of ${what} of ${countOf(replicas, 'replica')} takes ${time}. ${why}`;
+  const { change, durationS, readyS, decidedBy } = rollout;
+  const replicas = `${countOf(rollout.replicas, 'replica')} each`;
+  const [total, ready] = [formatSeconds(roughly(durationS)), formatSeconds(roughly(readyS))];
+  const duration = `${decidedBy === undefined ? 'at least' : 'about'} ${total}`;
+  const sentences = [
+    change === 'new'
+      ? `Rolling out ${countOf(rollout.deployments, 'new Deployment')} (${replicas}) takes ${duration}.`
+      : `Rolling out a new image to ${countOf(rollout.deployments, 'Deployment')} (${replicas}) takes ${duration}.`,
+    ready !== total && `All Deployments are ready after ${ready}.`,
+    bottleneckText(rollout),
+  ];
+  return joined(sentences, ' ');
+}
+
+function bottleneckText({ decidedBy, controllerQps, leastReadyS, etcdWriteMs = 0 }: RolloutPace): string {
+  const limit = `${formatCount(controllerQps)} requests/s`;
+  const latency = formatMs(etcdWriteMs);
+  switch (decidedBy) {
+    case 'controllers':
+      return `The bottleneck is the controller rate limit (${limit}), not etcd (mean write latency ${latency}).`;
+    case 'etcd':
+      return `The bottleneck is etcd (mean write latency ${latency}). The controller rate limit (${limit}) would allow all Deployments to be ready after ${formatSeconds(roughly(leastReadyS))}.`;
+    case 'neither':
+      return `The time is spent in kubectl, kube-apiserver and pod startup. Neither etcd nor the controller rate limit (${limit}) is the bottleneck.`;
+    case undefined:
+      return `This estimate assumes a controller rate limit of ${limit}. Only a run that completes without errors shows whether etcd keeps up.`;
+  }
 }
 
 function jobsText({ atOnce, perS, jobS, lifeS, neededQps, controllerQps, pipeline }: JobsPace): string {
-  const rate = perS >= 1 ? `${formatNumber(perS)} a second` : `one every ${formatSeconds(1 / perS)}`;
+  const jobs = `${countOf(atOnce, 'concurrent job')} (${formatSeconds(lifeS)} each)`;
   const sentences = [
-    `With ${countOf(atOnce, 'job')} of ${formatSeconds(lifeS)} at a time, jobs start and end at a rate of ${rate}.`,
+    perS >= 1
+      ? `With ${jobs}, jobs start and finish at ${formatNumber(perS)}/s.`
+      : `With ${jobs}, one job starts and one finishes every ${formatSeconds(1 / perS)}.`,
     pipeline &&
-      `Each is a run of ${formatBytes(pipeline.runBytes)} with ${countOf(pipeline.tasks, 'task')} of ${formatBytes(pipeline.taskBytes)} and their pods, and is deleted ${formatSeconds(pipeline.keptS)} after its end.`,
+      `Each job stores a pipeline run (${formatBytes(pipeline.runBytes)}) and ${countOf(pipeline.tasks, 'task')} (${formatBytes(pipeline.taskBytes)} each) with their pods, and is deleted ${formatSeconds(pipeline.keptS)} after it finishes.`,
     lifeS > jobS &&
-      `The Job controller’s limit of ${formatCount(neededQps)} requests a second decides that: without it, a job takes ${formatSeconds(jobS)}.`,
+      `The Job controller’s rate limit (${formatCount(neededQps)} requests/s) slows the jobs down. Without it, each job takes ${formatSeconds(jobS)}.`,
     controllerQps === undefined &&
       neededQps > DEFAULT_CONTROLLER_QPS &&
-      `For that the Job controller needs ${formatCount(Math.ceil(neededQps))} requests a second. If it has its default limit, add --set controller-qps=${DEFAULT_CONTROLLER_QPS}.`,
+      `The Job controller needs ${formatCount(Math.ceil(neededQps))} requests/s to keep up. If your cluster uses the default rate limit, add --set controller-qps=${DEFAULT_CONTROLLER_QPS}.`,
   ];
-  return sentences.filter(Boolean).join(' ');
+  return joined(sentences, ' ');
 }

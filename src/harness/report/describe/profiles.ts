@@ -11,7 +11,7 @@ export function describeProfiles({ profiles }: ResultOf<'profiles'>): Blocks {
     // Scripts take the names from the start of these lines.
     inShort(profiles.map(({ name, description }) => line(`${name.padEnd(width)}  ${description}`))),
     detail(answer({ subject: 'Profiles', text: countOf(profiles.length, 'workload profile') })),
-    detail(table({ columns: ['Profile', 'Duration', 'Load'], words: true, rows })),
+    detail(table({ columns: ['Profile', 'Duration', 'Description'], words: true, rows })),
   ];
 }
 
@@ -19,10 +19,10 @@ export function describeProfileCheck(check: ResultOf<'profile-check'>): Blocks {
   const text = joined([check.file, check.valid ? `valid, profile ${check.name}` : 'not a valid profile'], ': ');
   return [
     inShort(line(text)),
-    detail(answer({ subject: 'Check of a profile', verdict: check.valid ? 'pass' : 'fail', text })),
+    detail(answer({ subject: 'Profile validation', verdict: check.valid ? 'pass' : 'fail', text })),
     check.valid
       ? [
-          line(`Classes for thresholds: ${check.classes.join(', ')}`),
+          line(`Request classes for thresholds: ${check.classes.join(', ')}`),
           list((check.warnings ?? []).map((text) => ({ mark: 'warning', text }))),
         ]
       : list(check.mistakes.map((mistake) => ({ mark: 'fail', text: `Line ${mistake.line}: ${mistake.text}` }))),
@@ -37,7 +37,7 @@ export function describeProfile(profile: ResultOf<'profile'>): Blocks {
   ]);
   return [
     answer({ subject: 'Profile', text: profile.name, about: profile.description }),
-    table({ columns: ['Parameter', 'Default', 'Meaning'], words: true, rows }),
+    table({ columns: ['Parameter', 'Default', 'Description'], words: true, rows }),
     paste(JSON.stringify({ ...profile, kind: undefined }, null, 2), 'json'),
   ];
 }

@@ -73,7 +73,7 @@ export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
         skimmer.push(prefix);
         skimmer.push(message);
       } catch (error) {
-        end(loadError(GrpcCode.INTERNAL, `the answer cannot be decoded: ${errorMessage(error)}`));
+        end(loadError(GrpcCode.INTERNAL, `cannot decode the response: ${errorMessage(error)}`));
         stream.cancel();
       }
     });
@@ -102,7 +102,7 @@ export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
         { deadline: Date.now() + options.timeoutMs },
         (error, response) => {
           if (error === null && response !== undefined) caller.answered(undefined, digest(request.method, response));
-          else caller.answered(loadError(error?.code ?? 2, error?.details ?? 'no answer'), NO_REPLY);
+          else caller.answered(loadError(error?.code ?? 2, error?.details ?? 'no response'), NO_REPLY);
         },
       );
     },

@@ -208,7 +208,7 @@ class ListCall extends LeanCall {
     try {
       skimmer.push(bytes.subarray(start, end));
     } catch (error) {
-      return this.refuseMessage(GrpcCode.INTERNAL, `the answer cannot be decoded: ${errorMessage(error)}`);
+      return this.refuseMessage(GrpcCode.INTERNAL, `cannot decode the response: ${errorMessage(error)}`);
     }
     // As with grpc-go, the server may send all of a message at once.
     this.connection.receiving.credit(this, Math.min(skimmer.announcedBytes - creditedBytes, MAX_WINDOW_BYTES));
@@ -226,14 +226,14 @@ function answered(method: LoadMethod, response: Uint8Array, start: number, end: 
   try {
     reply = digest(method, response, start, end);
   } catch (error) {
-    caller.answered(loadError(GrpcCode.INTERNAL, `the answer cannot be decoded: ${errorMessage(error)}`), NO_REPLY);
+    caller.answered(loadError(GrpcCode.INTERNAL, `cannot decode the response: ${errorMessage(error)}`), NO_REPLY);
     return;
   }
   caller.answered(undefined, reply);
 }
 
 function failed(error: GrpcError | undefined, caller: LoadCaller): void {
-  const { code = GrpcCode.INTERNAL, message = 'the stream ended without an answer' } = error ?? {};
+  const { code = GrpcCode.INTERNAL, message = 'the stream ended without a response' } = error ?? {};
   // The server reports that it never processed the request.
   caller.answered(
     { ...loadError(code, message), ...(error?.unprocessed === true ? { mayHaveHappened: false } : {}) },

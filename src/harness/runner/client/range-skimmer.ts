@@ -62,8 +62,8 @@ export class RangeSkimmer {
   }
 
   private readOpening(): void {
-    if (!this.isStream && this.announcedBytes > 0) throw new Error('it has more than one message');
-    if (this.opening[0] !== 0) throw new Error('it is compressed');
+    if (!this.isStream && this.announcedBytes > 0) throw new Error('expected one message, got several');
+    if (this.opening[0] !== 0) throw new Error('the message is compressed');
     if (this.opening.length < PREFIX_BYTES) return;
     const opening = Buffer.from(this.opening);
     const messageBytes = opening.readUInt32BE(1);
@@ -132,6 +132,7 @@ export class RangeSkimmer {
 /** Reads the tag and length that open a RangeStreamResponse. Returns undefined if they are not complete yet. */
 function chunkLength(bytes: Buffer): number | undefined {
   if (bytes.length < 2) return undefined;
-  if (bytes[0] !== CHUNK_TAG || bytes.length > 1 + MAX_VARINT_BYTES) throw new Error('it is not a RangeStreamResponse');
+  if (bytes[0] !== CHUNK_TAG || bytes.length > 1 + MAX_VARINT_BYTES)
+    throw new Error('the message is not a RangeStreamResponse');
   return bytes.at(-1)! < 0x80 ? new Reader(bytes, 1, bytes.length).int64() : undefined;
 }

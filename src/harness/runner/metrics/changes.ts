@@ -99,19 +99,19 @@ export function eventsBetween(before: Reading, after: Reading, t: number): RunEv
   const { member } = after;
   const add = (kind: RunEvent['kind'], text: string): void => void events.push({ t, kind, member, text });
   const { values, walFsync, backendCommit } = changeBetween(before, after);
-  if ((values.leaderChanges ?? 0) > 0) add('leader-change', 'has a new leader');
-  if (before.values.hasLeader === 1 && after.values.hasLeader === 0) add('leader-change', 'has no leader');
+  if ((values.leaderChanges ?? 0) > 0) add('leader-change', 'leader changed');
+  if (before.values.hasLeader === 1 && after.values.hasLeader === 0) add('leader-change', 'no leader');
   const compacted = after.values.compactedRevision;
   if (compacted !== undefined && compacted > (before.values.compactedRevision ?? -1)) {
     add('compaction', `compacted to revision ${compacted}`);
   }
-  if (before.values.defragging !== 1 && after.values.defragging === 1) add('defrag', 'started to defragment');
+  if (before.values.defragging !== 1 && after.values.defragging === 1) add('defrag', 'defragmentation started');
   for (const [times, call] of [
     [walFsync, undefined],
     [backendCommit, 'commit'],
   ] as const) {
     const [, durationMs] = longestMs(times && latencyOfBuckets(times)) ?? [0, 0];
-    const text = `a ${call ?? 'sync'} took up to ${Math.round(durationMs)} ms`;
+    const text = `${call === 'commit' ? 'a backend commit' : 'a WAL fsync'} took up to ${Math.round(durationMs)} ms`;
     if (isStall(durationMs)) events.push({ t, kind: 'slow-fsync', member, text, durationMs, ...(call && { call }) });
   }
   return events;

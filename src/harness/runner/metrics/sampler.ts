@@ -60,9 +60,9 @@ function record(reading: Reading, log: MemberLog): void {
     // A member that never served metrics is not down.
     if (!log.readings.has(member) || log.silent.has(member)) return;
     log.silent.add(member);
-    return log.addEvent({ t, kind: 'member-down', member, text: '/metrics does not answer' });
+    return log.addEvent({ t, kind: 'member-down', member, text: '/metrics is not responding' });
   }
-  if (log.silent.delete(member)) log.addEvent({ t, kind: 'member-up', member, text: '/metrics answers again' });
+  if (log.silent.delete(member)) log.addEvent({ t, kind: 'member-up', member, text: '/metrics is responding again' });
   // For a member of this machine the kernel's figures replace those that the member reports about itself.
   const own = definedOf({ cpuSeconds: kernel?.cpuSeconds, rssBytes: kernel?.rssBytes });
   log.addReading({ ...reading, values: { ...values, ...own }, isRemote: kernel === undefined });
