@@ -73,7 +73,7 @@ describe('parameters', () => {
     expect(profilesWith(['controller-qps'])).toEqual(['ci-200-jobs', 'kubectl-apply-storm']);
     expect(profilesWith(['jobs', 'events-per-second'])).toEqual(['ci-200-jobs', 'event-flood']);
     expect(() => profilesWith(['users'])).toThrow(
-      /--set users: unknown parameter; ci-200-jobs has jobs, .* has deployments/,
+      /--set users: unknown parameter; ci-200-jobs accepts jobs, .* accepts deployments/,
     );
   });
 
@@ -81,14 +81,14 @@ describe('parameters', () => {
     [
       'ci-200-jobs',
       { job: '5' },
-      '--set job: unknown parameter; did you mean jobs? ci-200-jobs has jobs, job-duration,',
+      '--set job: unknown parameter; did you mean jobs? ci-200-jobs accepts jobs, job-duration,',
     ],
     ['ci-200-jobs', { constructor: '5' }, '--set constructor: unknown parameter'],
-    ['lease-churn', { jobs: '5' }, 'lease-churn has none. It is a parameter of ci-200-jobs.'],
-    ['ci-200-jobs', { jobs: '0' }, '--set jobs=0: write a whole number from 1 to 150,000'],
-    ['ci-200-jobs', { jobs: '2.5' }, '--set jobs=2.5: write a whole number'],
+    ['lease-churn', { jobs: '5' }, 'no parameters are defined in lease-churn. "jobs" is a parameter of ci-200-jobs.'],
+    ['ci-200-jobs', { jobs: '0' }, '--set jobs=0: must be a whole number from 1 to 150,000'],
+    ['ci-200-jobs', { jobs: '2.5' }, '--set jobs=2.5: must be a whole number'],
     ['ci-200-jobs', { jobs: '$job-duration' }, '--set jobs=$job-duration: "$job-duration" is not a number'],
-    ['ci-200-jobs', { 'job-duration': '8' }, 'write a number and one of ms, s, m, h'],
+    ['ci-200-jobs', { 'job-duration': '8' }, 'use a number followed by one of ms, s, m, h'],
     ['kubectl-apply-storm', { change: 'tag' }, '--set change=tag: unknown value "tag"; allowed: new, image'],
     ['kubectl-apply-storm', { deployments: '9000', replicas: '9' }, 'is 81,000 pods; the maximum is 50,000'],
   ])('of %s are refused as %j', (name, parameters, message) => {
@@ -97,8 +97,8 @@ describe('parameters', () => {
 
   it.each([
     ['rate: $writes', 'rate: $write', 12, 'unknown parameter "write": add it under parameters, or use writes, keys'],
-    ['rate: $writes', 'rate: $writes/s', 12, 'a parameter stands for a whole value'],
-    ['count: $keys', 'count: 5', 6, 'parameters.keys: it is not used'],
+    ['rate: $writes', 'rate: $writes/s', 12, 'a parameter must be the entire value'],
+    ['count: $keys', 'count: 5', 6, 'parameters.keys: unused parameter'],
     ['default: 20/s', 'default: fast', 12, '"fast" is not a rate'],
     [', description: Keys', '', 6, 'parameters.keys.description: missing'],
   ])('are checked with their lines: %s as %s', (from, to, line, text) => {
@@ -107,7 +107,7 @@ describe('parameters', () => {
 
   it.each([
     ['podObject: app-pod', 'podObject: pod', 'object: manifest\n      replicaSetObject', 'unknown object "pod"'],
-    ['growth: 21B', 'count: 21', 'replica-set:', 'sets count and preload of object "replica-set"'],
+    ['growth: 21B', 'count: 21', 'replica-set:', 'computes count and preload for object "replica-set"'],
     ['name: controllers\n    object: manifest', 'name: controllers\n    object: x', 'object: x', 'unknown object "x"'],
   ])('are checked in the load of whenSet: %s as %s', (from, to, place, message) => {
     const text = profileText('kubectl-apply-storm').replace(from, to);

@@ -25,7 +25,7 @@ it.each([
 
 it.each([
   ['responseMs.p99', '5%', /thresholds.0.value: .*such as 100ms/],
-  ['errors', '100ms', /no value of total.errors/],
+  ['errors', '100ms', /not a valid value for total.errors/],
 ])('refuses a threshold on %s of %s', (metric, written, error) =>
   expect(() => valueOf(metric, written)).toThrow(error),
 );

@@ -43,7 +43,7 @@ describe('the answer to a list', () => {
 
   it('is refused if a second one follows', () => {
     const bytes = framed(page([1]));
-    expect(() => new RangeSkimmer().push(Buffer.concat([bytes, bytes]))).toThrow('more than one message');
+    expect(() => new RangeSkimmer().push(Buffer.concat([bytes, bytes]))).toThrow('expected one message, got several');
   });
 });
 

@@ -9,6 +9,6 @@ const withWatches = (...counts: number[]): Profile =>
 it('refuses watches that the heap cannot hold, and says how to raise it', () => {
   expect(() => assertWatchesFit(withWatches(20_000), HEAP_BYTES)).not.toThrow();
   expect(() => assertWatchesFit(withWatches(250_000, 250_000), HEAP_BYTES)).toThrow(
-    /500,000 watches of many .*--max-old-space-size=\d+/,
+    /many opens 500,000 watches, .*--max-old-space-size=\d+/,
   );
 });

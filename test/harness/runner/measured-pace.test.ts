@@ -21,16 +21,16 @@ function textAfter(writeMs: number, changes: Partial<Run> = {}, facts: Facts = {
 
 it('says what decides the time of a rollout, from the time of the writes', () => {
   expect(textAfter(3)).toMatch(
-    /^The rollout of 40 new Deployments of 3 replicas takes about 1\d s.* limit of 20 requests a second decides that, not etcd, which takes 3 ms/,
+    /^Rolling out 40 new Deployments \(3 replicas each\) takes about 1\d s.* bottleneck is the controller rate limit \(20 requests\/s\), not etcd \(mean write latency 3 ms\)/,
   );
-  expect(textAfter(600)).toContain('etcd decides that, with 600 ms for a write');
-  expect(textAfter(3, {}, { peerRtt: { meanMs: 600, source: 'flag' } })).toContain('etcd decides that');
+  expect(textAfter(600)).toContain('The bottleneck is etcd (mean write latency 600 ms)');
+  expect(textAfter(3, {}, { peerRtt: { meanMs: 600, source: 'flag' } })).toContain('The bottleneck is etcd');
 });
 
 it.each([{ partial: true }, { total: { ...total, errors: 1 } }, { operations: {} }])(
   'does not clear etcd after run %#',
   (changes) => {
-    expect(textAfter(3, changes)).toMatch(/takes at least .* Only a run that ends without errors tells/);
+    expect(textAfter(3, changes)).toMatch(/takes at least .* Only a run that completes without errors shows/);
   },
 );
 
@@ -39,11 +39,11 @@ it('says which part of a rollout was sent', () => {
   expect(texts).toEqual([
     '',
     expect.stringMatching(/the first 2\d% of/),
-    expect.stringMatching(/repeats the rollout: [34]/),
+    expect.stringMatching(/runs the rollout [34]/),
   ]);
 });
 
 it('warns of a load that is too short for one job to start', () => {
-  expect(withoutJobs(fitProfile(jobs!, { durationS: 10 }))[0]?.text).toContain('use --duration 360s or more');
+  expect(withoutJobs(fitProfile(jobs!, { durationS: 10 }))[0]?.text).toContain('Use --duration 360s or more');
   expect(withoutJobs(fitProfile(jobs!, { durationS: 360 }))).toEqual([]);
 });

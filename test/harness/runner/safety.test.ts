@@ -34,7 +34,7 @@ describe('without metrics, the status stops a run', () => {
     [healthy, []],
     [{ ...healthy, leader: 2n }, ['the cluster: unexpected leader change']],
     [{ ...healthy, dbSize: 90 }, ['the cluster: the database uses 90% of its quota']],
-    [undefined, ['no member has answered for 6 s']],
+    [undefined, ['no member has responded for 6 s']],
   ])('case %#', async (later, expected) => {
     const reasons = new Set<string>();
     const answers = [healthy, later, later];
@@ -75,7 +75,7 @@ describe('cleanUp', () => {
     const control = { ...clusterOf(['/p/a']).control, deleteRange: () => Promise.reject(refused) };
     expect(await cleanUp(control, '/p', { endpoints: ['etcd.example:2379'] })).toEqual({
       code: 'keys-left',
-      text: 'keys may remain under /p/, because the cleanup failed (127.0.0.1:1 refuses the connection): delete them: etcdctl del --prefix /p/ --endpoints=http://etcd.example:2379',
+      text: 'cleanup failed (127.0.0.1:1 refuses the connection), so keys may remain under /p/. Delete them with: etcdctl del --prefix /p/ --endpoints=http://etcd.example:2379',
     });
   });
 });

@@ -42,7 +42,7 @@ describe('a watch that is 60 events behind when the load ends', () => {
 
   it('is not waited for any longer, and the message says how long it had', async () => {
     expect(await audited(1)).toEqual([
-      'watch "w" on /p/events/ had delivered only 11 of 60 events 10 s after the load',
+      'watch "w" on /p/events/ had delivered only 11 of 60 events 10 s after the workload ended',
     ]);
   });
 });

@@ -90,7 +90,7 @@ describe('composeProfile', () => {
         sources: [{ name: 'a', model: 'get', object: 'pod', arrivals: constant('1/s') }],
         watches: [{ name: 'late', object: 'pod', count: 1, behind: 11 }],
       }),
-      'top: watch "late" starts 11 revisions behind, but the preload has only 10',
+      'top: watch "late" starts 11 revisions behind, but the preload writes only 10',
     ],
   ])('refuses %s', (_, profile, message) => {
     expect(() => composeProfile(profile, lookup(base, profile))).toThrow(message);

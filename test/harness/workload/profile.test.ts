@@ -28,12 +28,12 @@ describe('parseProfile', () => {
     [
       'an unknown unit',
       () => parse({ phases: [{ name: 'a', kind: 'hold', duration: '5sek' }] }),
-      'x.yaml: phases.0.duration: unknown unit "sek" in duration "5sek": write a number and one of ms, s, m, h, d',
+      'x.yaml: phases.0.duration: unknown unit "sek" in duration "5sek": use a number followed by one of ms, s, m, h, d',
     ],
     [
       'a number without a unit',
       () => parse({ phases: [{ name: 'a', kind: 'hold', duration: 5 }] }),
-      'x.yaml: phases.0.duration: write a duration with its unit, such as "10s"',
+      'x.yaml: phases.0.duration: must be a duration with a unit, such as "10s"',
     ],
     [
       'a misspelt key in a phase',
@@ -64,12 +64,12 @@ describe('parseProfile', () => {
     [
       'a phase without duration',
       () => parse({ phases: [{ name: 'a', kind: 'pause', duration: '0s' }] }),
-      'x.yaml: phases.0.duration: the duration of a phase must be above 0',
+      'x.yaml: phases.0.duration: the phase duration must be greater than 0',
     ],
     [
       'a threshold for an unknown figure',
       () => parse({ thresholds: [{ metric: 'total.responseMs.median', comparison: '<', value: 1 }] }),
-      'x.yaml: thresholds.0.metric: a metric is total or operations.CLASS, and a figure, such as total.responseMs.p95; or server.dbSizeBytes, server.dbInUseBytes or server.walSizeBytes',
+      'x.yaml: thresholds.0.metric: unknown metric: use total.STAT or operations.CLASS.STAT (such as total.responseMs.p95), server.dbSizeBytes, server.dbInUseBytes or server.walSizeBytes',
     ],
     [
       'a newer version',
@@ -79,12 +79,12 @@ describe('parseProfile', () => {
     [
       'sizes in the wrong order',
       () => parse({ objects: { pod: { resource: 'pods', size: { p50: '4KiB', p99: '2KiB', max: '8KiB' } } } }),
-      'x.yaml: objects.pod.size: size needs p50 <= p99 <= max',
+      'x.yaml: objects.pod.size: size must satisfy p50 <= p99 <= max',
     ],
     [
       'a value that is smaller than its stamp',
       () => parse({ objects: { pod: { resource: 'pods', size: '10B' } } }),
-      'x.yaml: objects.pod.size: the size of a value must be from 24 B to 1571840 B',
+      'x.yaml: objects.pod.size: the value size must be between 24 B and 1571840 B',
     ],
   ])('refuses %s', (_, act, message) => {
     expect(act).toThrow(new UsageError(message));
@@ -99,7 +99,7 @@ describe('profileJsonSchema', () => {
   it('forbids unknown keys and describes units', () => {
     const schema = JSON.stringify(profileJsonSchema());
     expect(schema).toContain('"additionalProperties":false');
-    expect(schema).toContain('A duration: a number and one of ms, s, m, h, d');
+    expect(schema).toContain('A duration: a number followed by one of ms, s, m, h, d');
     expect(profileJsonSchema()['required']).toEqual(['schemaVersion', 'name', 'description', 'phases']);
   });
 });

@@ -259,7 +259,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
 
     it('refuses profiles with actions on the members', async () => {
       await expect(run('leader-loss', { target: await others() })).rejects.toThrow(
-        /kill-leader.*allowed only for the bundled cluster and --etcd/,
+        /kill-leader.*allowed only on members that etcdmark starts \(the bundled cluster or --etcd\)/,
       );
     });
   });

@@ -105,7 +105,7 @@ describe('readings', () => {
 
   it('give an event for each change', () => {
     expect(eventsBetween(before, after, 3)).toEqual([
-      { t: 3, kind: 'leader-change', member: 'm', text: 'has a new leader' },
+      { t: 3, kind: 'leader-change', member: 'm', text: 'leader changed' },
     ]);
     expect(eventsBetween(after, after, 4)).toEqual([]);
   });
