@@ -109,7 +109,8 @@ export async function render(
   if (format === 'junit') return renderJUnit(one);
   const settings = SETTING_FORMATS.find((name) => name === format);
   if (settings === undefined) return renderOne(one, format as Format, options);
-  if (one.kind !== 'plan') throw new UsageError(`the format ${format} is for a plan: use text, markdown or html`);
+  if (one.kind !== 'plan')
+    throw new UsageError(`the ${format} format is only available for plans: use text, markdown or html`);
   return planSettingsText(one, settings);
 }
 

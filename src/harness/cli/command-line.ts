@@ -34,7 +34,7 @@ export function typedTexts(table: OptionTable, argv: readonly string[], command:
     if (!isPositional(one)) continue;
     typed.push(...positionals.splice(0, one.isList === true ? Infinity : 1 - typed.length));
     if (one.isRequired === true && typed.length === 0) {
-      throw new UsageError(`an argument is missing: etcdmark ${usage(command, table)} (${one.flag}: ${one.help})`);
+      throw new UsageError(`missing argument: etcdmark ${usage(command, table)} (${one.flag}: ${one.help})`);
     }
   }
   if (positionals.length > 0) {
@@ -42,7 +42,7 @@ export function typedTexts(table: OptionTable, argv: readonly string[], command:
     const [secret] = [...texts].find(([one, typed]) => one.isSecret === true && typed.length > 0) ?? [];
     if (secret !== undefined) {
       throw new UsageError(
-        `unexpected argument: write ${secret.flag} ${secret.placeholder}, in quotes if it has a space`,
+        `unexpected argument: write ${secret.flag} ${secret.placeholder}, in quotes if it contains a space`,
       );
     }
     throw new UsageError(`unexpected argument '${positionals[0]}': see etcdmark ${command} --help`);
@@ -118,7 +118,7 @@ function unknownFlag(word: string, flags: ReadonlyMap<string, Option>, command: 
   // What follows the name may be a password.
   const typed = word.split(/[=:\s]/)[0]!;
   if (/^--(zones?|regions?)$/.test(typed) && flags.has('--peer-rtt-ms')) {
-    return new UsageError(`unknown flag ${typed}: give the round trip between the members, as in --peer-rtt-ms 2`);
+    return new UsageError(`unknown flag ${typed}: set the peer RTT instead, for example --peer-rtt-ms 2`);
   }
   const meant = nearest(typed, [...flags.keys()]);
   const hint = meant === undefined ? `see etcdmark ${command} --help` : `did you mean ${meant}?`;

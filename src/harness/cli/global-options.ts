@@ -1,10 +1,10 @@
 /** The options of every command. */
 import { grouped, toggle } from '../tasks/options.ts';
 
-export const GLOBAL_OPTIONS = grouped('Options of every command', {
-  json: toggle('--json', 'Print one JSON document on stdout instead of text'),
-  quiet: toggle('--quiet', 'Show no progress; probe prints one line'),
+export const GLOBAL_OPTIONS = grouped('Global options', {
+  json: toggle('--json', 'Print the result as JSON'),
+  quiet: toggle('--quiet', 'Hide progress (probe prints a single line)'),
   verbose: toggle('--verbose', 'Log each step to stderr as JSON lines'),
-  color: toggle('--color', 'Print text without colour; the variable NO_COLOR does the same', true),
-  debug: toggle('--debug', 'Show a stack trace with an error'),
+  color: toggle('--color', 'Disable colored output (or set NO_COLOR)', true),
+  debug: toggle('--debug', 'Print stack traces for errors'),
 });

@@ -10,24 +10,53 @@ import { type CommandName, SUMMARIES } from './summaries.ts';
 const WIDTH = 100;
 /** Longer choices stand in the description. */
 const MOST_PLACEHOLDER_COLUMNS = 24;
-const PURPOSE = 'Qualifies disks for etcd, finds performance regressions in CI, and plans capacity.';
+const PURPOSE = 'etcdmark is a benchmark and disk-qualification harness for etcd.';
 
-/** The commands of the three jobs, with what each answers. */
-const JOBS = [
-  { name: 'probe', job: 'Qualify a disk', example: '/var/lib/etcd' },
-  { name: 'gate', job: 'Gate changes in CI', example: '--baseline 3.6.16 --candidate ./bin/etcd' },
-  { name: 'plan', job: 'Plan capacity', example: '--nodes 500 --provider aws' },
-] as const;
+interface Section {
+  readonly heading: string;
+  readonly commands: readonly CommandName[];
+}
 
-export function programHelp(commands: readonly string[]): Promise<string> {
-  const help = helpOf('<command>', PURPOSE, []).scriptName('');
-  const jobs = JOBS.filter(({ name }) => commands.includes(name));
-  const column = Math.max(...JOBS.map(({ job }) => job.length));
-  const starts = jobs.map(({ name, job, example }) => `  ${job.padEnd(column)}  etcdmark ${name} ${example}`);
-  help.usage(`\nThe three jobs:\n${starts.join('\n')}`);
-  for (const name of new Set([...jobs.map((one) => one.name), ...commands]))
-    help.command(name, SUMMARIES[name as CommandName]);
-  return help.epilogue("'etcdmark <command> --help' shows the options of a command, with examples.").getHelp();
+/** The three jobs. Each `example` is for the first command of its job. */
+const JOBS: readonly (Section & { readonly example: string })[] = [
+  { heading: 'Qualify disks', commands: ['probe', 'assess', 'fleet', 'run'], example: '/var/lib/etcd' },
+  { heading: 'Gate regressions', commands: ['gate', 'compare'], example: '--baseline 3.6.16 --candidate ./bin/etcd' },
+  { heading: 'Plan capacity', commands: ['plan', 'learn', 'disks'], example: '--nodes 500 --provider aws' },
+];
+
+const OTHER_SECTIONS: readonly Section[] = [
+  { heading: 'Operations', commands: ['diagnose', 'advise', 'backup', 'runbook', 'alerts'] },
+  { heading: 'Utilities', commands: ['report', 'profiles', 'cluster', 'serve', 'completion'] },
+];
+
+/** The column at which the descriptions in the program's help start. */
+const SUMMARY_COLUMN = 16;
+
+/** Lists only the `available` commands, because the single executable lacks some. Fits in 80 columns. */
+export function programHelp(available: readonly string[]): string {
+  const row = (label: string, description: string): string => label.padEnd(SUMMARY_COLUMN) + description;
+  const section = ({ heading, commands }: Section, indent: string): string[] => {
+    const names = commands.filter((name) => available.includes(name));
+    const rows = names.map((name) => row(`${indent}  ${name}`, SUMMARIES[name]));
+    return rows.length === 0 ? [] : [`${indent}${heading}:`, ...rows];
+  };
+  const examples = JOBS.filter(({ commands }) => available.includes(commands[0]!)).map(
+    ({ commands, example }) => `  etcdmark ${commands[0]} ${example}`,
+  );
+  const paragraphs = [
+    [PURPOSE],
+    ['Usage: etcdmark <command> [options]'],
+    ['Main jobs:', ...JOBS.flatMap((job) => section(job, '  '))],
+    ...OTHER_SECTIONS.map((other) => section(other, '')),
+    ['Global options:', ...Object.values(GLOBAL_OPTIONS).map((one) => row(`  ${shownFlag(one)}`, one.help))],
+    ['Examples:', ...examples],
+    [moreHelp('etcdmark')],
+  ];
+  return paragraphs.map((lines) => lines.join('\n')).join('\n\n');
+}
+
+function moreHelp(parent: string): string {
+  return `Use "${parent} <command> --help" for more information about a command.`;
 }
 
 export async function commandHelp(command: Command): Promise<string> {
@@ -36,13 +65,13 @@ export async function commandHelp(command: Command): Promise<string> {
   const layout = subcommands ? groupHelp(command, subcommands) : helpOf(usage(name, options), `${summary}.`, shown);
   const help = await layout.getHelp();
   // yargs would break an example into lines, which cannot be pasted.
-  return [help, '\nExamples:', ...examples.map(([line, what]) => `  etcdmark ${line}\n      ${what}`)].join('\n');
+  return `${help}\n\nExamples:\n${examples.map(([line, what]) => `  # ${what}\n  etcdmark ${line}`).join('\n\n')}`;
 }
 
 function groupHelp({ name, summary }: Command, subcommands: readonly Command[]): Argv {
   const help = helpOf(`${name} <command>`, `${summary}.`, []).scriptName('');
   for (const one of subcommands) help.command(wordOf(one), one.summary);
-  return help.epilogue(`'etcdmark ${name} <command> --help' shows the options of one of these, with examples.`);
+  return help.epilogue(moreHelp(`etcdmark ${name}`));
 }
 
 export function offeredIn(options: OptionTable): Option[] {
@@ -57,7 +86,7 @@ function commonFirst(options: readonly Option[], common: readonly string[] | und
   return [
     ...first.map((one) => ({ ...one, group: 'Options' })),
     ...others.filter(({ group }) => group !== undefined),
-    ...others.filter(({ group }) => group === undefined).map((one) => ({ ...one, group: 'More options' })),
+    ...others.filter(({ group }) => group === undefined).map((one) => ({ ...one, group: 'Other options' })),
   ];
 }
 
@@ -68,7 +97,7 @@ export function shownFlag({ flag, isOnByDefault }: Option): string {
 
 function helpOf(call: string, summary: string, options: readonly Option[]): Argv {
   const help = newYargs().wrap(WIDTH).usage(`Usage: etcdmark ${call} [options]\n\n${summary}`);
-  help.group([], 'Positionals:').group([], 'Options:');
+  help.updateStrings({ 'Positionals:': 'Arguments:' }).group([], 'Arguments:').group([], 'Options:');
   for (const one of [...options, ...Object.values(GLOBAL_OPTIONS)]) {
     const { placeholder = '' } = one;
     const isLong = !isPositional(one) && placeholder.length > MOST_PLACEHOLDER_COLUMNS;
@@ -76,7 +105,7 @@ function helpOf(call: string, summary: string, options: readonly Option[]): Argv
     const describe = one.defaultText === undefined ? text : `${text} (default: ${one.defaultText})`;
     // yargs has no place for a placeholder, so it becomes part of the name.
     const name = isPositional(one) ? one.flag : `${shownFlag(one).slice(2)} ${isLong ? 'VALUE' : placeholder}`.trim();
-    help.option(name, { describe, group: isPositional(one) ? 'Positionals:' : `${one.group ?? 'Options'}:` });
+    help.option(name, { describe, group: isPositional(one) ? 'Arguments:' : `${one.group ?? 'Options'}:` });
   }
   return help;
 }

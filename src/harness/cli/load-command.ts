@@ -7,9 +7,9 @@ import { type CommandName, SUMMARIES } from './summaries.ts';
 const serveCommand: Command = {
   name: 'serve',
   summary: SUMMARIES.serve,
-  examples: [['serve --name m1 --data-dir /tmp/m1', 'A cluster of one member']],
+  examples: [['serve --name m1 --data-dir /tmp/m1', 'Start a single-member cluster']],
   options: {},
-  run: () => Promise.reject(new UsageError('serve must be the first argument: etcdmark serve [flags of etcd]')),
+  run: () => Promise.reject(new UsageError('serve must be the first argument: etcdmark serve [etcd flags]')),
 };
 
 export type CommandLoaders = Readonly<Record<string, () => Promise<Command>>>;

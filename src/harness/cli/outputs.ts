@@ -20,7 +20,7 @@ export function outputFile(flag: string, help: string): Option<string | undefine
 
 export function withForce<Table extends OptionTable>(table: Table): Table {
   const writesFile = Object.values(table).some((one) => one.writes === 'file');
-  return writesFile ? { ...table, force: toggle('--force', 'Overwrite output files that exist') } : table;
+  return writesFile ? { ...table, force: toggle('--force', 'Overwrite existing output files') } : table;
 }
 
 export async function prepareOutputs(
@@ -40,7 +40,7 @@ export async function prepareOutputs(
       ? realpathSync.native(path)
       : join(realpathSync.native(dirname(path)), basename(path));
     const other = flags.get(real);
-    if (other !== undefined) throw new UsageError(`${other} and ${flag} both name ${path}: give each its own file`);
+    if (other !== undefined) throw new UsageError(`${other} and ${flag} both write to ${path}: use different files`);
     flags.set(real, flag);
   }
 }

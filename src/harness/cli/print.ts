@@ -7,20 +7,17 @@ import { toggle } from '../tasks/options.ts';
 import { jsonText, type CommandContext } from './command.ts';
 import { outputFile } from './outputs.ts';
 
-export const DETAILS_OPTION = toggle('--details', 'Show everything, not only the answer and its checks');
+export const DETAILS_OPTION = toggle('--details', 'Print the full report instead of the summary');
 
-export const REPORT_OPTION = outputFile('--report', 'Write the result to this new file as an HTML page');
+export const REPORT_OPTION = outputFile('--report', 'Write an HTML report to a file');
 
 /** For commands that had no --report in a release. They must not take the file that a shared setting names for the others. */
 export const OWN_REPORT_OPTION = { ...REPORT_OPTION, isUnshared: true };
 
 /** For every command that has a verdict. */
 export const CI_OPTIONS = {
-  junit: outputFile('--junit', 'Write the result to this new file as JUnit XML'),
-  markdown: outputFile(
-    '--markdown',
-    'Write the result to this new file as Markdown, for a pull request or a job summary',
-  ),
+  junit: outputFile('--junit', 'Write JUnit XML to a file'),
+  markdown: outputFile('--markdown', 'Write a Markdown summary to a file, for a pull request or CI job'),
 };
 
 /** Releases had them only for `gate`, so a shared setting names the files of the gate. */

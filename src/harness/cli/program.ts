@@ -51,8 +51,8 @@ async function dispatch(
   if (name === 'version' || rest.includes('--version')) return print(context.version);
   const isHelp = rest.includes('--help') || rest.includes('-h');
   if (name === undefined || (name === 'help' && rest.length === 0)) {
-    if (isHelp || name === 'help') return print(await programHelp(Object.keys(commands)));
-    throw new UsageError('a command is missing: see etcdmark --help');
+    if (isHelp || name === 'help') return print(programHelp(Object.keys(commands)));
+    throw new UsageError('missing command: see etcdmark --help');
   }
   const command = await findCommand(name === 'help' ? rest[0]! : name, commands);
   if (isHelp || name === 'help' || endsWithHelp(command, rest)) return print(await commandHelp(meantBy(command, rest)));
@@ -91,7 +91,7 @@ async function runWithSettings(
     globalOptions: GLOBAL_OPTIONS,
     onEmpty: (name: string): void => {
       context.stderr.write(
-        `etcdmark: ${SETTINGS_FILE}: ${name} has no value and is ignored: give it one, or remove the line\n`,
+        `etcdmark: ${SETTINGS_FILE}: ${name} has no value and is ignored: set a value, or remove the line\n`,
       );
     },
   };

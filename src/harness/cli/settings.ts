@@ -166,7 +166,7 @@ function parseFile(text: string): Readonly<Record<string, unknown>> {
 function assertKnown(name: string, known: readonly string[], where: string): void {
   if (known.includes(name)) return;
   const meant = nearest(name, known);
-  const hint = meant === undefined ? 'use the name of an option without its dashes' : `did you mean ${meant}?`;
+  const hint = meant === undefined ? 'use a flag name without the leading dashes' : `did you mean ${meant}?`;
   throw new UsageError(`${SETTINGS_FILE}: ${where}unknown option '${name}': ${hint}`);
 }
 

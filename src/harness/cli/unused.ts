@@ -89,7 +89,7 @@ function notUsed(found: readonly [Option, readonly string[]][], when: string): s
 /** For the options of other subcommands. */
 export function foreignTexts(command: string, texts: Texts, presetFlags: readonly string[] = []): string[] {
   const found = typedIn(texts, presetFlags);
-  return found.length === 0 ? [] : [notUsed(found, command.includes(' ') ? `by ${command}` : 'without a name')];
+  return found.length === 0 ? [] : [notUsed(found, command.includes(' ') ? `by ${command}` : 'without a subcommand')];
 }
 
 /** One sentence for each reason. */

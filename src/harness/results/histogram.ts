@@ -44,7 +44,7 @@ export function histogramFrom(latency: Latency): Histogram {
   try {
     return decodeFromCompressedBase64(latency.hdr, 32, false);
   } catch (error) {
-    throw new OperationError(`cannot decode a histogram in the Run: ${errorMessage(error)}`);
+    throw new OperationError(`cannot decode a histogram in the stored run: ${errorMessage(error)}`);
   }
 }
 

@@ -36,7 +36,5 @@ export function combined(results: readonly Result[]): Result {
   if (results.every((one) => runsIn(one).length > 0)) {
     return { schemaVersion: 1, kind: 'runs', runs: results.flatMap(runsIn) };
   }
-  throw new UsageError(
-    'runs and probes cannot be combined in one report, nor can other results: render them separately',
-  );
+  throw new UsageError('one report can combine only runs, or only probes: render these results separately');
 }

@@ -50,7 +50,7 @@ async function withDraft(directory: string, text: Content, keep?: (draft: string
 
 /** Throws before a measurement what `writeNewFile` would throw after it. */
 export async function prepareNewFile(flag: string, path: string, force: boolean): Promise<void> {
-  if (path === '' || path.endsWith('/')) throw new UsageError(`${flag} '${path}' names no file: add a file name`);
+  if (path === '' || path.endsWith('/')) throw new UsageError(`${flag} '${path}' is not a file path: add a file name`);
   await assertFree(flag, path, force);
   await prepareDirectory(flag, dirname(path));
 }
@@ -73,7 +73,7 @@ function makeDirectory(flag: string, directory: string): void {
     makeDirectories(directory);
   } catch (error) {
     const why = errorCode(error) === 'EEXIST' ? 'it is not a directory' : errorMessage(error);
-    throw new OperationError(`${flag}: cannot make the directory ${directory}: ${why}`);
+    throw new OperationError(`${flag}: cannot create the directory ${directory}: ${why}`);
   }
 }
 
@@ -82,7 +82,8 @@ async function assertFree(flag: string, path: string, force: boolean): Promise<v
     if (errorCode(error) === 'ENAMETOOLONG') throw new UsageError(`${flag} ${path}: use a shorter name`);
   });
   if (found === undefined) return;
-  if (!found.isFile()) throw new UsageError(`${flag} ${path} already exists and is no plain file: choose a new file`);
+  if (!found.isFile())
+    throw new UsageError(`${flag} ${path} already exists and is not a regular file: choose a new file`);
   if (!force) throw new UsageError(`${flag} ${path} already exists: choose a new file, or add --force to overwrite it`);
 }
 
@@ -99,7 +100,7 @@ export function reason(error: unknown): string {
   const texts: Readonly<Record<string, string>> = {
     EACCES: 'permission denied',
     EROFS: 'the filesystem is read-only',
-    ENOSPC: 'no space is left',
+    ENOSPC: 'no space left on device',
     ENOTDIR: 'a part of the path is not a directory',
     EEXIST: 'it is not a directory',
   };

@@ -7,12 +7,12 @@ import { reason, replaceFile } from './new-file.ts';
 export function partialWriter(tell: (text: string) => void): (path: string, text: string) => Promise<void> {
   const told = new Set<string>();
   return async (path, text) => {
-    let news = `The result so far is stored every minute in ${path}`;
+    let news = `Saving partial results every minute to ${path}`;
     try {
       makeDirectories(dirname(path));
       await replaceFile(path, text);
     } catch (error) {
-      news = `Cannot store the result so far in ${path}: ${reason(error)}`;
+      news = `Cannot save partial results to ${path}: ${reason(error)}`;
     }
     if (!told.has(news)) tell(news);
     told.add(news);

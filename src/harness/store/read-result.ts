@@ -27,7 +27,7 @@ export async function readResult(path: string): Promise<Result> {
   if (runs.length === 1) return readResult(runs[0]!);
   const files = names.filter((name) => PROBE_FILE.test(name)).map((name) => join(path, name));
   if (files.length === 0) {
-    throw new UsageError(`${path} holds no run: use the folder that run, assess or probe --history has printed`);
+    throw new UsageError(`${path} contains no results: use a directory created by run, assess or probe --history`);
   }
   return probesOf(await Promise.all(files.map(async (file) => parseStoredProbe(await readResultText(file), file))));
 }
@@ -84,15 +84,13 @@ function assertFits(bytes: number, path: string): void {
   assertWithin(INPUT_LIMITS.storedResult, bytes, path);
   if (bytes * HEAP_PER_BYTE <= getHeapStatistics().heap_size_limit) return;
   const neededMib = Math.ceil((bytes * HEAP_PER_BYTE) / 2 ** 20);
-  throw new UsageError(
-    `${path} needs more memory than Node.js may use: set NODE_OPTIONS=--max-old-space-size=${neededMib}`,
-  );
+  throw new UsageError(`${path} is too large for the Node.js heap: set NODE_OPTIONS=--max-old-space-size=${neededMib}`);
 }
 
 function readError(path: string, error: unknown): Error {
   if (error instanceof UsageError) return error;
   if (errorCode(error) === 'ENOENT') {
-    return new UsageError(`${path} does not exist: use a run.json or the directory of a run`);
+    return new UsageError(`${path} does not exist: use a run.json file or a result directory`);
   }
   return new OperationError(`cannot read ${path}: ${reason(error)}`);
 }

@@ -88,7 +88,9 @@ export async function prepareRunRoot(root: string): Promise<void> {
     makeDirectories(root);
     await tryWriting(root);
   } catch (error) {
-    throw new OperationError(`cannot store runs under ${root}: ${reason(error)}. Name another folder with --output`);
+    throw new OperationError(
+      `cannot store runs under ${root}: ${reason(error)}; choose another directory with --output`,
+    );
   }
 }
 

@@ -41,26 +41,29 @@ export const ASSESS_OPTIONS = {
   path: option(
     'path',
     existingDirectory,
-    'Directory on the disk to probe; started members keep their data there (default: this directory)',
+    'Directory to probe, also used for the members’ data (default: the current directory)',
   ),
   ...ACCEPTANCE_OPTIONS,
   ...withDefaults({ profile: DEFAULT_PROFILES.join(', ') }),
   probeDurationS: option(
     '--probe-duration',
     measuredSeconds,
-    'Time for the disk probe (default: a minute, and up to five near a limit)',
+    'Duration of the disk probe (default: 1m, or up to 5m if a result is close to its limit)',
   ),
   enduranceBytes: ENDURANCE_OPTION,
   ...LOAD_OPTIONS,
-  members: { ...LOAD_OPTIONS.members, help: `Members to start (default: 3, or 1 on under ${CPUS_FOR_THREE} CPUs)` },
+  members: {
+    ...LOAD_OPTIONS.members,
+    help: `Number of members to start (default: 3, or 1 with fewer than ${CPUS_FOR_THREE} CPUs)`,
+  },
   dataRoot: {
     ...LOAD_OPTIONS.dataRoot,
-    help: 'Directory on the disk where started members keep their data (default: the path)',
+    help: 'Directory for the members’ data (default: the probed path)',
   },
   durationS: option(
     '--duration',
     measuredSeconds,
-    `Stretch or shorten the load of each profile to this time (default: ${LOAD_S}s, and ${LONG_LOAD_S}s if that decides)`,
+    `Duration of each workload (default: ${LOAD_S}s, rerun for ${LONG_LOAD_S}s if a result is close to its limit)`,
   ),
 };
 
@@ -87,13 +90,14 @@ async function assessTarget(
   listeners: Listeners,
 ): Promise<ResultOf<'assessment'>> {
   if (given.endpoints !== undefined && given.path === undefined && (given.plan !== undefined || given.requireMount)) {
-    throw new UsageError('--plan and --require-mount are about a disk: name its directory after assess');
+    throw new UsageError('--plan and --require-mount need a directory to probe: etcdmark assess PATH');
   }
   const plan = given.plan === undefined ? undefined : readPlan(given.plan, context);
   const stated = plan === undefined ? given : withClusterOf(plan, given, context);
   const args = forTarget({ ...stated, durationS: given.durationS ?? LOAD_S }, context);
   const dataRoot = args.dataRoot ?? args.path ?? '.';
-  const gently = args.dataRoot === undefined ? `test it gently with etcdmark probe ${shellWord(dataRoot)}` : undefined;
+  const gently =
+    args.dataRoot === undefined ? `run a rate-limited test with etcdmark probe ${shellWord(dataRoot)}` : undefined;
   const spec = targetSpec(args, context);
   protectLiveEtcd([spec.kind === 'endpoints' ? spec : { ...spec, dataRoot }], args, gently);
   return withSnapshot(args, dataRoot, context, (checked) => {
@@ -111,7 +115,7 @@ function withClusterOf<Arguments extends ClusterArguments>(
   context: TaskContext,
 ): Arguments {
   if (given.profile.length > 0 && !context.presetFlags?.includes('--profile')) return given;
-  const args = without(given, OF_LOAD, context, (flag) => `--plan describes the cluster already: remove ${flag}`);
+  const args = without(given, OF_LOAD, context, (flag) => `--plan already describes the cluster: remove ${flag}`);
   const { nodes, pods, parameters = {} } = loadOfPlan(plan).cluster ?? {};
   return {
     ...args,
@@ -196,15 +200,15 @@ async function assess(
       !run.partial &&
       overloadsSharedDisk(run)
     ) {
-      const note = `During ${profile.name}, ${specOnDisk.members} members overloaded this one disk. In production each has its own, so one member went on alone.`;
+      const note = `${specOnDisk.members} members sharing this disk overloaded it during ${profile.name}. Production members each have their own disk, so the assessment continued with one member.`;
       progress.note(note);
       specOnDisk = { ...specOnDisk, members: 1 };
       const alone = await measure();
       if (alone) run = { ...alone, warnings: [...(alone.warnings ?? []), { code: 'one-member', text: note }] };
     }
     if (mayGoOn && !signal.aborted && needsMoreTime(run)) {
-      const note = `${LOAD_S} s of ${profile.name} could not decide, so it ran again for ${LONG_LOAD_S} s. The short load had: ${loadReasons(run)[0]!.text}`;
-      progress.note(`${profile.name} is near a limit, so it runs again for ${LONG_LOAD_S} s.`);
+      const note = `${profile.name} was inconclusive after ${LOAD_S} s and was rerun for ${LONG_LOAD_S} s. Result of the first run: ${loadReasons(run)[0]!.text}`;
+      progress.note(`${profile.name} is close to a limit. Rerunning it for ${LONG_LOAD_S} s.`);
       const kept = (run.warnings ?? []).filter(({ code }) => code === 'one-member');
       const longer = await measure(LONG_LOAD_S);
       if (longer)
@@ -224,7 +228,7 @@ function assessedSoFar(runs: readonly Run[], profiles: readonly Profile[]): Resu
   const missing = profiles.slice(runs.length).map(({ name }) => name);
   if (missing.length === 0) return assessmentOf(runs);
   const last = runs.at(-1)!;
-  const warning = { code: LOADS_MISSING, text: `The assessment ended before ${missing.join(' and ')}.` };
+  const warning = { code: LOADS_MISSING, text: `The assessment ended before running ${missing.join(' and ')}.` };
   return assessmentOf([...runs.slice(0, -1), { ...last, warnings: [...(last.warnings ?? []), warning] }]);
 }
 

@@ -17,7 +17,7 @@ export async function callTask<Table extends OptionTable, Outcome>(
   options: TaskOptions,
   task: (args: Values<Table>, context: TaskContext) => Promise<Outcome>,
 ): Promise<Outcome> {
-  if (!isPlain(options)) throw new UsageError(`${command} takes an object of options: write { name: value }`);
+  if (!isPlain(options)) throw new UsageError(`${command} takes an options object: write { name: value }`);
   const { signal: callerSignal = new AbortController().signal, onProgress = () => {}, ...flags } = options;
   if (!(callerSignal instanceof AbortSignal)) throw new UsageError('signal must be an AbortSignal');
   if (typeof onProgress !== 'function') throw new UsageError('onProgress must be a function');

@@ -134,7 +134,9 @@ export async function runTrial(
   const mayCompact = options.allowCompaction ?? isStartedHere;
   const [wrong] = audit === undefined ? [] : wrongAnswers(audit);
   if (wrong !== undefined) {
-    throw new OperationError(`the cluster failed the audit at ${rateScale} times the profile's rate: ${wrong}`);
+    throw new OperationError(
+      `the cluster failed the consistency check at ${rateScale} times the profile's request rate: ${wrong}`,
+    );
   }
   const ratePerS = run.schedule?.plannedPerS ?? total.scheduled / durationS;
   await withControl(target.connection, async (control) => {
@@ -142,14 +144,14 @@ export async function runTrial(
       const cause = warnings.find(({ code }) => code === 'cut-short')?.text ?? 'it was interrupted';
       const why =
         !mayCompact && !signal?.aborted && (await isNearlyFull(run, control))
-          ? `${cause}: free space with etcdmark runbook recover-space, and add --allow-compaction, so that each trial frees what it wrote`
+          ? `${cause}: free space with etcdmark runbook recover-space, then add --allow-compaction to compact after each trial`
           : cause;
-      throw new OperationError(`the search for the highest rate has ended early: ${why}`, { cause: signal?.reason });
+      throw new OperationError(`the max throughput search stopped early: ${why}`, { cause: signal?.reason });
     }
     // etcd then refuses the writes of all later trials too. Endpoints are watched during the trial.
     if (isStartedHere && (await control.alarm({})).alarms.some(({ alarm }) => alarm === AlarmType.NOSPACE)) {
       throw new OperationError(
-        `the search for the highest rate has ended early: at ${formatRate(ratePerS)}, the database reached its quota: ` +
+        `the max throughput search stopped because the database reached its quota at ${formatRate(ratePerS)}: ` +
           'use a shorter --duration, or a larger quota with --etcd-flag=--quota-backend-bytes=BYTES',
       );
     }
@@ -166,7 +168,7 @@ async function isNearlyFull({ server, target }: Run, control: ControlClient): Pr
 }
 
 /**
- * `trial 4: 2,980/s, p99 41 ms, met the SLO; next 4,200/s; about 2 min left`. The time includes the run after the search, whose load takes
+ * `trial 4: 2,980/s, p99 41 ms, met the SLO; next: 4,200/s; about 2 min left`. The time includes the run after the search, whose load takes
  * `longerS` longer than that of a trial.
  */
 export function trialText(
@@ -174,9 +176,9 @@ export function trialText(
   meanTrialS: number,
   longerS: number,
 ): string {
-  const outcome = last.miss === undefined ? 'met the SLO' : `did not meet the SLO: ${last.miss}`;
-  const next = nextPerS === undefined ? 'the whole profile' : formatRate(nextPerS);
+  const outcome = last.miss === undefined ? 'met the SLO' : `missed the SLO: ${last.miss}`;
+  const next = nextPerS === undefined ? 'the full run' : formatRate(nextPerS);
   const leftS = ((trialsLeft ?? 0) + 1) * meanTrialS + longerS;
   const left = trialsLeft === undefined ? '' : `; about ${formatSeconds(Math.ceil(leftS))} left`;
-  return `trial ${count}: ${formatRate(last.ratePerS)}, p99 ${formatMs(last.p99Ms)}, ${outcome}; next ${next}${left}`;
+  return `trial ${count}: ${formatRate(last.ratePerS)}, p99 ${formatMs(last.p99Ms)}, ${outcome}; next: ${next}${left}`;
 }

@@ -15,4 +15,4 @@ export function pairs(example: string): Kind<readonly [string, string]> {
 
 export const label = pairs('rack=3');
 
-export const LABEL_OPTION = listOption('--label', label, 'Show this label in every report, such as rack=3');
+export const LABEL_OPTION = listOption('--label', label, 'Add a label to the result and its reports, such as rack=3');

@@ -33,15 +33,15 @@ const limit = {
     }
     // Only shares are below 1. A share of 80 would never be reached.
     if (usual.value < 1 && value > 1) {
-      throw new UsageError(`${flag}: '${text}' is not a share from 0 to 1: write ${name}=0.8 for 80%`);
+      throw new UsageError(`${flag}: '${text}' is not a fraction from 0 to 1: write ${name}=0.8 for 80%`);
     }
     return { [name]: { value, unit: usual.unit, source: `${flag} ${name}=${value}` } };
   },
 };
 
-const typedLimits = listOption('--limit', limit, 'Use this limit instead of the usual one, such as peerRttP99=80ms');
+const typedLimits = listOption('--limit', limit, 'Override a limit, such as peerRttP99=80ms');
 
-export const STRICT_OPTION = toggle('--strict-commits', 'Fail a commit p99 of 25 ms, which otherwise only warns');
+export const STRICT_OPTION = toggle('--strict-commits', 'Fail instead of warning if backend commit p99 reaches 25 ms');
 
 /** The command receives all limits. */
 export const limitOption: Option<Thresholds> = {

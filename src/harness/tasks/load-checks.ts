@@ -87,6 +87,6 @@ export function assertOpenFilesSuffice(generators: number): void {
   if (!(limit < needed)) return;
   const fewer = generators > 1 ? ', or use fewer --generators' : '';
   throw new OperationError(
-    `a process may open only ${limit} files, but the load needs about ${needed}: raise that with ulimit -n ${needed}${fewer}`,
+    `the open file limit is ${limit}, but the workload needs about ${needed}: raise it with ulimit -n ${needed}${fewer}`,
   );
 }

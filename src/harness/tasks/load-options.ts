@@ -83,23 +83,23 @@ export type LoadArguments<Table extends OptionTable = typeof LOAD_OPTIONS & type
 export const GENERATORS_OPTION = option(
   '--generators',
   wholeNumber(1, 256),
-  'Processes that send the load (default: as many as it needs)',
+  'Number of load generator processes (default: automatic)',
 );
 
 export const LOAD_OPTIONS = {
-  durationS: option('--duration', measuredSeconds, 'Stretch or shorten the load to this time, such as 30s'),
-  rateScale: option('--rate-scale', positiveNumber, 'Multiply every rate of the profile by this factor'),
-  seed: option('--seed', seed, 'The same seed gives the same requests at the same times', '1'),
+  durationS: option('--duration', measuredSeconds, 'Scale the workload to this duration, such as 30s'),
+  rateScale: option('--rate-scale', positiveNumber, 'Multiply all request rates by this factor'),
+  seed: option('--seed', seed, 'Random seed, for a reproducible request schedule', '1'),
   client: option(
     '--client',
     oneOf(['lean', 'grpc-js']),
-    'Client that sends the load; grpc-js is the standard one, for a cross-check',
+    'gRPC client; use grpc-js to cross-check the built-in one',
     'lean',
   ),
   generators: GENERATORS_OPTION,
   allowKubernetes: toggle('--allow-kubernetes', 'Allow load on a cluster that holds Kubernetes data'),
-  allowCompaction: toggle('--allow-compaction', 'Compact the history of the endpoints, as kube-apiserver does'),
-  output: option('--output', text('DIRECTORY'), 'Directory for the stored results', 'reports/runs'),
+  allowCompaction: toggle('--allow-compaction', 'Allow compaction of a running cluster, as kube-apiserver does'),
+  output: option('--output', text('DIRECTORY'), 'Directory to store results in', 'reports/runs'),
   label: LABEL_OPTION,
   metricsListen: METRICS_LISTEN_OPTION,
   strictCommits: STRICT_OPTION,
@@ -114,11 +114,11 @@ export function forTarget<Arguments extends LoadArguments>(given: Arguments, con
   if (given.endpoints === undefined) return forStartedMembers(given, context);
   const args = without(given, ['snapshot', 'tls', 'linkRttMs'], context, (flag) => {
     const instead =
-      flag === '--tls' ? 'use --cacert, --cert and --key for a running cluster' : 'remove it, or --endpoints';
-    return `${flag} is for members that are started for the load: ${instead}`;
+      flag === '--tls' ? 'use --cacert, --cert and --key for a running cluster' : `remove ${flag} or --endpoints`;
+    return `${flag} applies only to members that etcdmark starts: ${instead}`;
   });
   if (!args.databaseBytes) return args;
-  const refusal = '--database-size fills only members that are started for the load: remove it, or --endpoints';
+  const refusal = '--database-size applies only to members that etcdmark starts: remove --database-size or --endpoints';
   return without(args, ['databaseBytes'], context, () => refusal);
 }
 
@@ -325,7 +325,7 @@ async function loadNewTarget(
 
 function fewerJobs(profile: Profile, durationS = Infinity): Warning[] {
   const leastS = Math.ceil(leastJobsDurationS(profile));
-  const text = `The load was too short for all jobs of ${profile.name} to run at a time: use --duration ${leastS}s or more.`;
+  const text = `The run was too short for ${profile.name} to reach its full number of concurrent jobs: use --duration ${leastS}s or more.`;
   return durationS < leastS ? [{ code: 'fewer-jobs', text }] : [];
 }
 

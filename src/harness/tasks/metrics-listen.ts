@@ -35,7 +35,7 @@ export const METRICS_LISTEN_OPTION = option(
 const LISTEN_ERRORS: Readonly<Partial<Record<string, string>>> = {
   EADDRINUSE: 'the port is already in use: choose another port',
   EACCES: 'permission denied: choose a port above 1023',
-  EADDRNOTAVAIL: 'this host has no such address: use one of its own, such as 127.0.0.1',
+  EADDRNOTAVAIL: 'this host has no such address: use a local address, such as 127.0.0.1',
 };
 
 /** Throws OperationError before `task` starts if the address cannot be used. */

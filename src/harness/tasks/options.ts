@@ -168,7 +168,7 @@ export const perSecond = quantity('NUMBER', of(RATE_PER_S, '/s'), isPositive, 'a
 export const mibPerSecond = quantity('NUMBER', of(BYTES_PER_S, 'MiB/s'), isPositive, 'a number above 0');
 export const milliseconds = quantity('NUMBER', of(DURATION_MS, 'ms'), isAny, 'a number of milliseconds, 0 or more');
 export const bytes = quantity('SIZE', of(SIZE_BYTES), isAny, 'a size: write a number with a unit, such as 2.9kB');
-export const percent = quantity('N%', of(SHARE), (share) => share <= 1, 'a share from 0% to 100%');
+export const percent = quantity('N%', of(SHARE), (share) => share <= 1, 'a percentage from 0% to 100%');
 export const confidence = quantity(
   'NUMBER',
   of(SHARE, ''),

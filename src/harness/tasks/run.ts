@@ -39,9 +39,7 @@ const keyPrefix: Kind<string> = {
   placeholder: 'PREFIX',
   parse: (value, flag) => {
     if (value !== '' && !value.endsWith('/')) return value;
-    throw new UsageError(
-      `${flag}: '${value}' is not a key prefix: write one without a slash at its end, such as /bench`,
-    );
+    throw new UsageError(`${flag}: '${value}' is not a key prefix: write it without a trailing slash, such as /bench`);
   },
 };
 
@@ -54,22 +52,22 @@ export const RUN_OPTIONS = {
     isList: false,
     isSettable: true,
   },
-  prefix: option('--prefix', keyPrefix, 'Prefix of the keys to write (default: /etcdmark/registry)'),
-  findKnee: toggle('--find-knee', 'Search for the highest request rate that meets the SLO'),
+  prefix: option('--prefix', keyPrefix, 'Key prefix for the workload (default: /etcdmark/registry)'),
+  findKnee: toggle('--find-knee', 'Find the max throughput that meets the SLO'),
   slo: option(
     '--slo',
     { placeholder: 'SLO', parse: parseSlo },
-    'Response time that the run must meet, such as p95<20ms (default: the limits of the profile)',
+    'Latency SLO, such as p95<20ms (default: the profile’s thresholds)',
   ),
   onlyThresholds: toggle(
     '--only-thresholds',
-    'Let only --slo, the thresholds of the profile and the audit decide; the rest are notes',
+    'Base the verdict only on --slo, the profile’s thresholds and the consistency check',
   ),
   ...LOAD_OPTIONS,
-  ...grouped('Load from other machines (with --endpoints)', {
-    hosts: option('--hosts', text('HOST,...'), 'Send the load from these hosts, as you would name them to ssh'),
+  ...grouped('Distributed load generation (with --endpoints)', {
+    hosts: option('--hosts', text('HOST,...'), 'Run load generators on these ssh hosts'),
     executable: EXECUTABLE_OPTION,
-    kubernetes: toggle('--kubernetes', 'Send the load from pods, one for each of --generators'),
+    kubernetes: toggle('--kubernetes', 'Run load generators in pods (--generators sets how many)'),
     ...KUBERNETES_OPTIONS,
   }),
 };
@@ -83,13 +81,13 @@ export function loadOf(
 ): { profile: Profile; spec: TargetSpec; isRemote: boolean } {
   const [loaded, other] = profilesOf(args, context);
   if (loaded === undefined) {
-    throw new UsageError('an argument is missing: etcdmark run <profile>; see etcdmark profiles, or add --nodes N');
+    throw new UsageError('missing argument: etcdmark run <profile>; see etcdmark profiles, or add --nodes N');
   }
   if (other !== undefined)
-    throw new UsageError(`run sends one load: name ${loaded.name} or ${other.name}, or use assess`);
+    throw new UsageError(`run takes one workload: choose ${loaded.name} or ${other.name}, or use assess`);
   const profile = args.slo === undefined ? loaded : withObjective(loaded, args.slo);
   if (args.onlyThresholds && profile.thresholds.length === 0) {
-    throw new UsageError(`--only-thresholds: ${profile.name} has no thresholds: add one, as in --slo 'p95<20ms'`);
+    throw new UsageError(`--only-thresholds: ${profile.name} has no thresholds: add one, such as --slo 'p95<20ms'`);
   }
   const spec = targetSpec(args, context);
   const isStartedHere = spec.kind !== 'endpoints';
@@ -97,7 +95,7 @@ export function loadOf(
   const isRemote = args.hosts !== undefined || args.kubernetes;
   if (isRemote && isStartedHere) {
     throw new UsageError(
-      `${args.kubernetes ? '--kubernetes' : '--hosts'} needs --endpoints: other machines cannot reach a cluster that is started for the run`,
+      `${args.kubernetes ? '--kubernetes' : '--hosts'} needs --endpoints: other hosts cannot reach the local cluster that etcdmark starts`,
     );
   }
   assertActionsAllowed(profile, isStartedHere);
@@ -182,5 +180,7 @@ async function startGeneratorHosts(args: RunArguments, context: TaskContext): Pr
   if (failed.length === 0) return started;
   await close();
   const hosts = failed.map(({ host }) => host).join(', ');
-  throw new OperationError(`no load was sent, because ${hosts} cannot send any: repair that, or use other hosts`);
+  throw new OperationError(
+    `cannot start load generators on ${hosts}, so no load was sent: fix those hosts, or use others`,
+  );
 }

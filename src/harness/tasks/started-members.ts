@@ -26,12 +26,13 @@ export function forStartedMembers<Arguments extends MemberArguments>(
   let args = isSizeTyped && presetFlags.includes('--snapshot') ? { ...given, snapshot: undefined } : given;
   if (args.snapshot !== undefined) {
     const refusal =
-      '--database-size and --snapshot cannot be combined: remove --database-size, because the backup has its own size';
+      '--database-size and --snapshot cannot be combined: remove --database-size, because the backup sets the database size';
     args = without(args, ['databaseBytes'], context, () => refusal);
   }
   if (!args.linkRttMs) return args;
   if (args.peerRttMs === args.linkRttMs) return { ...args, peerRttMs: undefined };
-  const refusal = '--peer-rtt-ms and --link-rtt-ms differ: remove --peer-rtt-ms, because the links have the round trip';
+  const refusal =
+    '--peer-rtt-ms and --link-rtt-ms differ: remove --peer-rtt-ms, because --link-rtt-ms sets the peer RTT';
   return without(args, ['peerRttMs'], context, () => refusal);
 }
 
@@ -53,14 +54,14 @@ export function withSnapshot<Arguments extends MemberArguments, Outcome>(
 export async function assertStartable(spec: StartedSpec, { backup }: WithBackup, moreMembers: string): Promise<void> {
   const { members, linkRttMs = 0, flags = [] } = spec;
   if (linkRttMs > 0 && members === 1) {
-    throw new UsageError(`--link-rtt-ms delays the links between members, and one member has none: use ${moreMembers}`);
+    throw new UsageError(`--link-rtt-ms needs more than one member: use ${moreMembers}`);
   }
   const { electionTimeoutMs = 0 } = settingsOf(flags, '');
   if (linkRttMs > 0 && linkRttMs >= electionTimeoutMs) {
     // Source: etcd documentation, "Tuning".
     throw new UsageError(
-      `with links of ${formatMs(linkRttMs)}, votes arrive after the election timeout of ${formatMs(electionTimeoutMs)}: ` +
-        `give the members --heartbeat-interval=${Math.ceil(linkRttMs)} and --election-timeout=${10 * Math.ceil(linkRttMs)}`,
+      `no leader can be elected with a peer RTT of ${formatMs(linkRttMs)} and an election timeout of ${formatMs(electionTimeoutMs)}: ` +
+        `start the members with --heartbeat-interval=${Math.ceil(linkRttMs)} and --election-timeout=${10 * Math.ceil(linkRttMs)}`,
     );
   }
   if (backup !== undefined) await assertRestorable(spec, backup);

@@ -32,18 +32,18 @@ export const memberCount = wholeNumber(1, 9);
 
 /** How to reach a running cluster, as etcdctl's options of the same names. */
 export const CONNECTION_OPTIONS = {
-  endpoints: option('--endpoints', text('HOST:PORT,...'), 'Use the running cluster at these client addresses'),
-  cacert: option('--cacert', text('FILE'), 'CA certificate that verifies the endpoints'),
-  cert: option('--cert', text('FILE'), 'Client certificate for the endpoints'),
-  key: option('--key', text('FILE'), 'Private key of the client certificate'),
-  insecureSkipTlsVerify: toggle('--insecure-skip-tls-verify', 'Do not verify the certificates of the endpoints'),
-  user: secret(option('--user', text('NAME:PASSWORD'), 'User of the endpoints')),
+  endpoints: option('--endpoints', text('HOST:PORT,...'), 'Client endpoints of a running cluster'),
+  cacert: option('--cacert', text('FILE'), 'CA certificate to verify the endpoints'),
+  cert: option('--cert', text('FILE'), 'TLS client certificate'),
+  key: option('--key', text('FILE'), 'TLS client key'),
+  insecureSkipTlsVerify: toggle('--insecure-skip-tls-verify', 'Skip server certificate verification'),
+  user: secret(option('--user', text('NAME:PASSWORD'), 'User name and password for authentication')),
   metricsEndpoints: option(
     '--metrics-endpoints',
     text('URL,...'),
-    'Where the members serve /metrics, if not at their client addresses',
+    'Metrics URLs of the members (default: the client endpoints)',
   ),
-  etcdPrefix: option('--etcd-prefix', text('PREFIX'), 'Prefix of the keys of Kubernetes (default: searched for)'),
+  etcdPrefix: option('--etcd-prefix', text('PREFIX'), 'Kubernetes key prefix (default: detected)'),
 };
 
 /** The same for commands that `clusterSettings` gives a default. */
@@ -52,7 +52,7 @@ export const CLUSTER_OPTIONS = {
   endpoints: option(
     '--endpoints',
     text('HOST:PORT,...'),
-    'Client addresses of the cluster (default: the etcd of this machine)',
+    'Client endpoints of the cluster (default: the etcd on this host)',
   ),
 };
 
@@ -61,10 +61,10 @@ export const MEMBER_OPTIONS = {
   snapshot: option(
     '--snapshot',
     text('FILE'),
-    'Start the members from a private copy of this backup of etcd, with TLS; lists read its objects',
+    'Start the members, with TLS, from a private copy of this etcd backup; list requests read its objects',
   ),
-  tls: toggle('--tls', 'Start the members with TLS and generated certificates, for clients and peers'),
-  linkRttMs: option('--link-rtt-ms', milliseconds, 'Delay the links between started members by this round trip in ms'),
+  tls: toggle('--tls', 'Start the members with client and peer TLS, using generated certificates'),
+  linkRttMs: option('--link-rtt-ms', milliseconds, 'Simulate this RTT between the started members, in ms'),
 };
 
 /** The part of a target that these options give. */
@@ -76,29 +76,25 @@ export function memberSpec({
   return definedOf({ tls: tls || snapshot !== undefined || undefined, linkRttMs: linkRttMs || undefined });
 }
 
-export const TARGET_OPTIONS = grouped('Target (default: a bundled cluster that is started for the run)', {
-  members: option('--members', memberCount, `Members to start (default: ${DEFAULT_MEMBERS})`),
-  etcd: option(
-    '--etcd',
-    text('BINARY'),
-    'Start this etcd instead: a path, a name in PATH, or a version such as 3.6.16',
-  ),
+export const TARGET_OPTIONS = grouped('Target (default: a temporary cluster of the bundled server)', {
+  members: option('--members', memberCount, `Number of members to start (default: ${DEFAULT_MEMBERS})`),
+  etcd: option('--etcd', text('BINARY'), 'Start a real etcd: a path, a name in PATH, or a version such as 3.6.16'),
   releases: RELEASES_OPTION,
   ...CONNECTION_OPTIONS,
   dataRoot: option(
     '--data-root',
     existingDirectory,
-    'Directory on the disk where started members keep their data (default: the temporary directory)',
+    'Directory for the members’ data (default: the temporary directory)',
   ),
   diskModel: option(
     '--disk-model',
     text('MODEL'),
-    'Slow the disk of the bundled members down to a model: gp3, io2:5000iops (see etcdmark disks), or a file from probe --save-model',
+    'Simulate a disk for the bundled server: gp3, io2:5000iops (see etcdmark disks), or a file from probe --save-model',
   ),
   etcdFlag: listOption(
     '--etcd-flag',
     text('FLAG'),
-    'Pass a flag to every started member: --etcd-flag=--heartbeat-interval=250',
+    'Pass a flag to every started member, such as --etcd-flag=--heartbeat-interval=250',
   ),
   ...MEMBER_OPTIONS,
 });
@@ -166,18 +162,14 @@ export function clusterSettings(
   const typed = connectionSettings(args, env);
   const found = typed.endpoints === undefined ? findLocalCluster(hostTree()) : undefined;
   if (found === undefined) return typed;
-  progress.note(`using the etcd of this machine (${found.name}) at ${found.settings.endpoints?.join(', ')}`);
+  progress.note(`using the etcd on this host (${found.name}) at ${found.settings.endpoints?.join(', ')}`);
   return { ...found.settings, ...definedOf(typed) };
 }
 
-const peer = listOption(
-  '--peer',
-  text('HOST:PORT'),
-  'Measure the round trip to this other member, for the advice on timeouts',
-);
+const peer = listOption('--peer', text('HOST:PORT'), 'Measure the RTT to this peer, to recommend timeouts');
 
 export const PEER_OPTIONS = {
-  peerRttMs: option('--peer-rtt-ms', milliseconds, 'Round trip between members in ms, for the advice on timeouts'),
+  peerRttMs: option('--peer-rtt-ms', milliseconds, 'Peer RTT in ms, used to recommend timeouts'),
   peer,
 };
 
@@ -196,7 +188,7 @@ export async function peerFacts(
   if (addresses.length === 0) return {};
   const farthest = farthestPeer(await probePeers(addresses, clock, signal));
   if (farthest === undefined) {
-    throw new UsageError(`--peer ${addresses.join(' ')} is this machine: name a member on another machine`);
+    throw new UsageError(`--peer ${addresses.join(' ')} is this host: use a member on another host`);
   }
   return { peerRtt: farthest.rtt };
 }

@@ -20,7 +20,7 @@ export async function verifyTimeouts(
 ): Promise<TriedTimeouts[]> {
   const rtt = run.facts?.peerRtt;
   if (rtt === undefined) {
-    throw new UsageError('--verify needs the round trip between the members: add --peer-rtt-ms MS or --peer HOST:PORT');
+    throw new UsageError('--verify needs the peer RTT: add --peer-rtt-ms MS or --peer HOST:PORT');
   }
   const { heartbeatIntervalMs = 100, electionTimeoutMs = 1000 } = run.target.settings ?? {};
   const recommended = (setting: string, present: number): number =>

@@ -22,23 +22,27 @@ export const adviseCommand = defineCommand({
   name: 'advise',
   summary: SUMMARIES.advise,
   examples: [
-    ['advise reports/runs/... --peer-rtt-ms 0.8', 'Timeouts for a known round trip'],
-    ['advise reports/runs/... --format kubeadm-v1beta4', 'The settings to change as a ClusterConfiguration of kubeadm'],
+    ['advise reports/runs/... --peer-rtt-ms 0.8', 'Recommend timeouts for a known peer RTT'],
+    ['advise reports/runs/... --format kubeadm-v1beta4', 'Print the settings as a kubeadm ClusterConfiguration'],
     [
       'advise reports/runs/... --peer-rtt-ms 20 --verify',
-      'False elections and failover with the present and the new timeouts',
+      'Measure spurious elections and failover time with the current and recommended timeouts',
     ],
-    ['advise reports/runs/... --peer 10.0.0.2:2380', 'Timeouts for the measured round trip to another member'],
+    [
+      'advise reports/runs/... --peer 10.0.0.2:2380',
+      'Measure the RTT to another member, and recommend timeouts for it',
+    ],
   ],
   options: {
-    run: required(option('run', text('RUN'), 'The directory that run or assess made, or a run.json file')),
+    run: required(option('run', text('RUN'), 'Result directory from run or assess, or a run.json file')),
     ...PEER_OPTIONS,
-    verify: toggle(
-      '--verify',
-      'Try the present and the recommended timeouts on a bundled cluster; takes about a minute',
+    verify: toggle('--verify', 'Test the current and recommended timeouts on a bundled cluster (about 1 min)'),
+    liveEtcdAtRisk: { ...LIVE_ETCD_OPTION, help: 'Allow --verify on a disk in use by a running etcd' },
+    format: option(
+      '--format',
+      oneOf(SETTING_FORMATS),
+      'Print only a configuration snippet with the settings to change',
     ),
-    liveEtcdAtRisk: { ...LIVE_ETCD_OPTION, help: 'Allow --verify on a disk that a running etcd uses' },
-    format: option('--format', oneOf(SETTING_FORMATS), 'Print only the settings to change, ready to paste'),
     report: OWN_REPORT_OPTION,
   },
   run: async (args, context) => {

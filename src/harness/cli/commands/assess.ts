@@ -24,10 +24,13 @@ export const assessCommand = defineCommand({
   name: 'assess',
   summary: SUMMARIES.assess,
   examples: [
-    ['assess', 'This disk, and the bundled cluster on it'],
-    ['assess /var/lib --etcd etcd --members 1', 'The disk under /var/lib, and a real etcd on it'],
-    ['assess --endpoints 10.0.0.1:2379 --peer-rtt-ms 0.8', 'A running cluster; without a path no disk is probed'],
-    ['assess --peer 10.0.0.2:2380', 'With the measured round trip to another member, for the advice on timeouts'],
+    ['assess', 'Test the disk of the current directory, using the bundled server'],
+    ['assess /var/lib --etcd etcd --members 1', 'Test the disk of /var/lib, using a real etcd'],
+    [
+      'assess --endpoints 10.0.0.1:2379 --peer-rtt-ms 0.8',
+      'Benchmark a running cluster (no disk is probed without a path)',
+    ],
+    ['assess --peer 10.0.0.2:2380', 'Also measure the RTT to another member, to recommend timeouts'],
   ],
   options: { ...ASSESS_OPTIONS, details: DETAILS_OPTION, report: OWN_REPORT_OPTION, ...OWN_CI_OPTIONS },
   common: ['--etcd', '--endpoints', '--plan', '--require-mount', '--details', '--report', '--output'],

@@ -14,8 +14,8 @@ export const completionCommand = defineCommand({
   name: 'completion',
   summary: SUMMARIES.completion,
   examples: [
-    ['completion bash >> ~/.bash_completion', 'For bash'],
-    ['completion zsh > ~/.zfunc/_etcdmark', 'For zsh, if ~/.zfunc is in $fpath'],
+    ['completion bash >> ~/.bash_completion', 'Install completion for bash'],
+    ['completion zsh > ~/.zfunc/_etcdmark', 'Install completion for zsh (~/.zfunc must be in $fpath)'],
   ],
   options: { shell: required(option('shell', oneOf(['bash', 'zsh']), 'bash or zsh')) },
   run: async ({ shell }, { stdout }) => {

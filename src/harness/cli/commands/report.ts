@@ -17,21 +17,18 @@ export const reportCommand = defineCommand({
   name: 'report',
   summary: SUMMARIES.report,
   examples: [
-    ['report reports/runs/2026-11-20T10-00-00Z-assess', 'What assess or run measured; on a terminal as text'],
-    ['report RUN-A RUN-B --report both.html', 'Two runs beside each other'],
-    [
-      'report nights --report trend.html',
-      'A folder of runs, or the file of gate --history: each metric over the dates',
-    ],
-    ['report history/probe-*.json --report disk.html', 'Stored probes: one disk over time, or several disks ranked'],
-    ['report RUN --format markdown', 'The summary for a CI step, on stdout'],
-    ['report --schema probe', 'The JSON Schema of what probe --json prints'],
+    ['report reports/runs/2026-11-20T10-00-00Z-assess', 'Show a stored result (text on a terminal, otherwise HTML)'],
+    ['report RUN-A RUN-B --report both.html', 'Show two runs side by side'],
+    ['report nights --report trend.html', 'Chart trends from a directory of runs or a gate --history file'],
+    ['report history/probe-*.json --report disk.html', 'Chart one disk over time, or rank several disks'],
+    ['report RUN --format markdown', 'Print a summary for a CI job'],
+    ['report --schema probe', 'Print the JSON Schema of probe --json'],
   ],
   options: {
     run: listOption(
       'run',
       text('RUN'),
-      'Directories that run, assess or probe --history made, or files with what --json printed',
+      'Result directories from run, assess or probe --history, or saved --json output',
     ),
     details: DETAILS_OPTION,
     report: OWN_REPORT_OPTION,
@@ -39,25 +36,26 @@ export const reportCommand = defineCommand({
     format: option(
       '--format',
       oneOf(['html', 'markdown', 'text']),
-      'Default: text on a terminal or with --details or --report, otherwise html',
+      'Output format (default: text on a terminal or with --details or --report, otherwise html)',
     ),
-    output: outputFile('--output', 'Write to this new file instead of stdout'),
+    output: outputFile('--output', 'Write to a file instead of stdout'),
     schema: option(
       '--schema',
       oneOf(SCHEMA_KINDS, 'KIND'),
-      'Print the JSON Schema of a kind of result, such as probe or plan',
+      'Print the JSON Schema for a result kind, such as probe or plan',
     ),
   },
   run: async (args, context) => {
     const { run: paths, json } = args;
     if (args.schema !== undefined) {
-      if (paths.length > 0) throw new UsageError(`--schema reads no result: remove ${paths[0]}`);
+      if (paths.length > 0) throw new UsageError(`--schema does not take a result: remove ${paths[0]}`);
       const schema = jsonText(resultJsonSchema(args.schema));
       if (args.output === undefined) context.stdout.write(schema);
       else await context.save('--output', args.output, schema);
       return EXIT.done;
     }
-    if (paths.length === 0) throw new UsageError('RUN is missing: name a stored result, see etcdmark report --help');
+    if (paths.length === 0)
+      throw new UsageError('missing argument: etcdmark report <run...> (a result directory or JSON file)');
     const output = json ? undefined : args.output;
     const result = await resultAt(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
     // A setting is for all commands, and must not turn the page of `report RUN > page.html` into text.

@@ -27,16 +27,16 @@ export const runCommand = defineCommand({
   name: 'run',
   summary: SUMMARIES.run,
   examples: [
-    ['run kubectl-apply-storm', 'On the bundled cluster of three members'],
-    ['run event-flood --slo "p99<50ms"', 'Fail (exit code 99) if a response time limit is missed'],
-    ['run ci-200-jobs --etcd etcd --members 1', 'On a real etcd that is started for the run'],
-    ['run ci-200-jobs --disk-model gp3,io2', 'On models of two disks, side by side; see etcdmark disks'],
-    ['run event-flood --endpoints 127.0.0.1:2379', 'On a cluster that is already running'],
-    ['run watch-fanout --endpoints 10.0.0.1:2379 --hosts a,b,c', 'With load from three machines, over ssh'],
+    ['run kubectl-apply-storm', 'Run a workload on a bundled three-member cluster'],
+    ['run event-flood --slo "p99<50ms"', 'Fail with exit code 99 if latency misses the SLO'],
+    ['run ci-200-jobs --etcd etcd --members 1', 'Start a real etcd for the run'],
+    ['run ci-200-jobs --disk-model gp3,io2', 'Compare two disk models (see etcdmark disks)'],
+    ['run event-flood --endpoints 127.0.0.1:2379', 'Use a running cluster'],
+    ['run watch-fanout --endpoints 10.0.0.1:2379 --hosts a,b,c', 'Generate load from three hosts over ssh'],
   ],
   options: {
     ...RUN_OPTIONS,
-    dryRun: toggle('--dry-run', 'Show what would be sent, and send nothing'),
+    dryRun: toggle('--dry-run', 'Show the planned requests without sending them'),
     details: DETAILS_OPTION,
     report: OWN_REPORT_OPTION,
     ...OWN_CI_OPTIONS,
@@ -65,7 +65,7 @@ export const runCommand = defineCommand({
         log.info('stored the run', { report });
         printPath('Report', report, args, context);
         if (result.kind !== 'disk-comparison' || run !== runs.at(-1)) return;
-        printPath('All disks', await writeComparisonPage(result, directory), args, context);
+        printPath('Disk comparison', await writeComparisonPage(result, directory), args, context);
       });
     }
     await saveReports(result, args, context);

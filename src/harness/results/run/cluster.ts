@@ -27,12 +27,12 @@ export function clusterField(stated: StatedCluster = {}, syncMs?: number | null)
   return Object.keys(cluster).length === 0 ? {} : { cluster };
 }
 
-/** `300 nodes, 9,000 pods, a database of 4 GiB, jobs=500`. Undefined if none of these was stated. */
+/** `300 nodes, 9,000 pods, database size 4 GiB, jobs=500`. Undefined if none of these was stated. */
 export function clusterText({ nodes, pods, databaseBytes, parameters = {} }: StatedCluster = {}): string | undefined {
   const parts = [
     nodes && countOf(nodes, 'node'),
     pods && countOf(pods, 'pod'),
-    databaseBytes && `a database of ${formatBytes(databaseBytes)}`,
+    databaseBytes && `database size ${formatBytes(databaseBytes)}`,
     ...Object.entries(parameters).map((pair) => pair.join('=')),
   ];
   return parts.filter(Boolean).join(', ') || undefined;
@@ -43,8 +43,8 @@ export function holdsForText(cluster: StatedCluster = {}): string | undefined {
   const { peerRttMs = 0, leastWriteMs } = cluster;
   const described = clusterText(cluster);
   const sentences = [
-    described && `This holds for ${described}.`,
-    leastWriteMs && `With a round trip of ${formatMs(peerRttMs)}, a write takes at least ${formatMs(leastWriteMs)}.`,
+    described && `Assumes ${described}.`,
+    leastWriteMs && `With a peer RTT of ${formatMs(peerRttMs)}, a write takes at least ${formatMs(leastWriteMs)}.`,
   ];
   return sentences.filter(Boolean).join(' ') || undefined;
 }

@@ -10,12 +10,12 @@ export function targetText(run: Run): string {
   const { kind, version, members, diskModel, tls } = run.target;
   const count =
     (run.target.isBehindProxy ? 'behind a grpc-proxy' : countOf(members, 'member')) + (tls ? ' with TLS' : '');
-  const model = diskModel === undefined ? '' : `, modelled disk ${diskModel}`;
+  const model = diskModel === undefined ? '' : `, disk model ${diskModel}`;
   switch (kind) {
     case 'bundled':
       return `bundled cluster (not etcd), ${count}${model}`;
     case 'etcd':
-      return `etcd ${version}, ${count} on this machine${model}`;
+      return `etcd ${version}, ${count} on this host${model}`;
     case 'endpoints':
       return `etcd ${version} at the given endpoints, ${count}${generatorsText(run.generator)}`;
   }
@@ -40,12 +40,12 @@ export function formatInstant(iso: string): string {
 export function liveEtcdTexts({ liveEtcd }: Pick<Probe, 'liveEtcd'>): string[] {
   if (liveEtcd === undefined) return [];
   const { pid, evidence, pacedToPerS, walFsyncMs, unreadable } = liveEtcd;
-  const who = pid === undefined ? evidence : `an etcd runs here (pid ${pid})`;
+  const who = pid === undefined ? evidence : `an etcd process is running here (pid ${pid})`;
   const own = isMeasured(walFsyncMs)
     ? ownLatencyText(walFsyncMs.count, walFsyncMs.p99)
-    : unreadable && `its own fsync latency is unknown (${unreadable})`;
+    : unreadable && `etcd's own fsync latency is unknown (${unreadable})`;
   return [
-    pacedToPerS === undefined ? who : `paced to ${formatNumber(pacedToPerS)} syncs/s because ${who}`,
+    pacedToPerS === undefined ? who : `the probe is limited to ${formatNumber(pacedToPerS)} fsyncs/s because ${who}`,
     ...(own === undefined ? [] : [own]),
   ];
 }
@@ -54,8 +54,8 @@ export function liveEtcdTexts({ liveEtcd }: Pick<Probe, 'liveEtcd'>): string[] {
 const LEAST_SAMPLES_FOR_P99 = 100;
 
 function ownLatencyText(count: number, p99Ms: number): string {
-  if (count < LEAST_SAMPLES_FOR_P99) return `it has made only ${countOf(count, 'sync')} since its start`;
-  return `its own fsync p99 since its start is ${formatMs(p99Ms)} (${countOf(count, 'sample')})`;
+  if (count < LEAST_SAMPLES_FOR_P99) return `etcd has made only ${countOf(count, 'fsync')} since it started`;
+  return `etcd's own WAL fsync p99 since it started is ${formatMs(p99Ms)} (${countOf(count, 'sample')})`;
 }
 
 /** Undefined if each member had a disk, or a model of one, to itself. */

@@ -45,7 +45,7 @@ export function serializeProbe(probe: Probe): string {
 export function faultOf(document: Run | Probe): Warning | undefined {
   const { error } = (document.kind === 'run' ? RunSchema : ProbeSchema).safeParse(document);
   if (error === undefined) return undefined;
-  const text = `this ${document.kind} has a figure that etcdmark does not expect (${describe(error)}); its other figures are valid. Please report this`;
+  const text = `this ${document.kind} contains an unexpected value (${describe(error)}); all other values are valid. Please report this as a bug`;
   return { code: 'document-fault', text };
 }
 
