@@ -100,7 +100,7 @@ it('gives the result of the command line that it names', async () => {
 });
 
 it.each<[string, unknown, RegExp]>([
-  ['probe', '.', /takes an object of options/],
+  ['probe', '.', /takes an options object/],
   ['probe', { durationS: 1 }, /unknown option durationS: did you mean duration\?/],
   ['probe', { duration: 30 }, /--duration: '30'/],
   ['probe', { path: ['a', 'b'] }, /call probe once for each disk/],
@@ -108,7 +108,7 @@ it.each<[string, unknown, RegExp]>([
   ['probe', { liveEtcdAtRisk: 'no' }, /must be true or false/],
   ['probe', { signal: new AbortController() }, /must be an AbortSignal/],
   ['probe', { onProgress: true }, /must be a function/],
-  ['run', {}, /an argument is missing/],
+  ['run', {}, /missing argument/],
   ['run', { ...SHORT, dryRun: true }, /unknown option dryRun/],
   ['run', { ...SHORT, endpoints: [] }, /endpoints is empty/],
   ['gate', { baseline: 'bundled' }, /candidate is missing/],

@@ -163,7 +163,7 @@ describe('advise', () => {
     server.close();
     server.closeAllConnections();
     expect(exitCode).toBe(2);
-    expect(stderr).toContain('is this machine: name a member on another machine');
+    expect(stderr).toContain('is this host: use a member on another host');
   });
 
   it('gives one recommendation for each setting of an assessment', async () => {

@@ -1,15 +1,46 @@
 import { describe, expect, it } from 'vitest';
+import { programHelp } from '../../../src/harness/cli/help.ts';
 import { runCli } from '../../support/cli.ts';
 import { COMMANDS } from '../../support/commands.ts';
+
+/** The headings of the program's help, each followed by the names of its commands. */
+function outline(help: string): string[] {
+  const lines = help.slice(help.indexOf('Main jobs:'), help.indexOf('Global options:')).split(/\n+/);
+  const words = lines.map((line) => (line.endsWith(':') ? `\n${line.trim()}` : ` ${line.trim().split(' ')[0]}`));
+  return words.join('').trim().split('\n');
+}
 
 describe('help', () => {
   it('names every command', async () => {
     const { stdout, exitCode } = await runCli(['--help']);
     expect(exitCode).toBe(0);
     for (const { name, summary } of COMMANDS) {
-      expect(stdout).toMatch(new RegExp(`^  ${name} +${summary.slice(0, 20)}`, 'm'));
+      expect(stdout).toMatch(new RegExp(`^ +${name} +${summary.slice(0, 20)}`, 'm'));
     }
     expect((await runCli(['help'])).stdout).toBe(stdout);
+  });
+
+  it('says what etcdmark is, and fits in 80 columns', async () => {
+    const lines = (await runCli(['--help'])).stdout.split('\n');
+    expect(lines[0]).toBe('etcdmark is a benchmark and disk-qualification harness for etcd.');
+    expect(lines.filter((line) => line.length > 80)).toEqual([]);
+  });
+
+  it('groups the commands into the three jobs, operations and utilities', async () => {
+    expect(outline((await runCli(['--help'])).stdout)).toEqual([
+      'Main jobs:',
+      'Qualify disks: probe assess fleet run',
+      'Gate regressions: gate compare',
+      'Plan capacity: plan learn disks',
+      'Operations: diagnose advise backup runbook alerts',
+      'Utilities: report profiles cluster serve completion',
+    ]);
+  });
+
+  it('leaves out the headings and examples of commands that are not available', () => {
+    const help = programHelp(['probe', 'report']);
+    expect(outline(help)).toEqual(['Main jobs:', 'Qualify disks: probe', 'Utilities: report']);
+    expect(help.match(/^ {2}etcdmark \w+/gm)).toEqual(['  etcdmark probe']);
   });
 
   const called = COMMANDS.flatMap((command) => command.subcommands ?? command).filter(({ name }) => name !== 'serve');

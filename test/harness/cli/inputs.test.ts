@@ -76,7 +76,7 @@ it('protects a file that no option names', async () => {
 });
 
 it('refuses two outputs that are one file through a link', async () => {
-  expect((await runCli(['gate', '--report', 'runs/new', '--junit', 'linked/new'])).stderr).toContain('both name');
+  expect((await runCli(['gate', '--report', 'runs/new', '--junit', 'linked/new'])).stderr).toContain('both write to');
 });
 
 it('renders a report beside its run again, and keeps its mode', async () => {

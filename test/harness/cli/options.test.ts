@@ -88,7 +88,7 @@ describe('parseOptions', () => {
     [['storm', '--noColor'], 'unknown flag --noColor: see etcdmark run --help'],
     [['storm', '--no-user'], 'unknown flag --no-user: did you mean --user?'],
     [['storm', '--dry-run=maybe'], "--dry-run takes no value: remove '=maybe'"],
-    [['--dry-run'], 'an argument is missing: etcdmark run <profile> [more...]'],
+    [['--dry-run'], 'missing argument: etcdmark run <profile> [more...]'],
   ])('refuses %j', (argv, message) => {
     expect(() => parse(...argv)).toThrow(message);
   });

@@ -30,7 +30,7 @@ describe('outputs', () => {
     const [old, link] = [file('old.txt', 'old'), join(directory, 'link')];
     symlinkSync(old, link);
     expect(await refusal([...report, old])).toContain('add --force');
-    expect(await refusal([...report, link, '--force'])).toContain('no plain file');
+    expect(await refusal([...report, link, '--force'])).toContain('not a regular file');
     expect(readFileSync(old, 'utf8')).toBe('old');
     expect((await runCli([...report, old, '--force'])).exitCode).toBe(0);
     expect(readFileSync(old, 'utf8')).toContain(run.profile.name);
@@ -38,7 +38,7 @@ describe('outputs', () => {
 
   it('need a file each', async () => {
     const both = join(directory, 'both');
-    expect(await refusal(['probe', directory, '--report', both, '--save-model', both])).toContain('both name');
+    expect(await refusal(['probe', directory, '--report', both, '--save-model', both])).toContain('both write to');
   });
 
   // Not even root can create a file in /proc.

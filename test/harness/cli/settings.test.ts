@@ -108,7 +108,7 @@ run:
     [{ fileText: 'run:\n  slow: 1' }, "etcdmark.yaml: run: unknown option 'slow': did you mean slo?"],
     [
       { fileText: 'diagnose: 30s' },
-      "etcdmark.yaml: unknown option 'diagnose': use the name of an option without its dashes",
+      "etcdmark.yaml: unknown option 'diagnose': use a flag name without the leading dashes",
     ],
     [{ fileText: 'duration: [1s, 2s]' }, 'etcdmark.yaml: duration needs a single value'],
     [{ fileText: 'a: b: c' }, 'etcdmark.yaml is not valid YAML: '],
@@ -127,7 +127,7 @@ run:
       writeFileSync(join(directory, 'etcdmark.yaml'), 'json:\nrun:\n  # members: 1\n');
       expect(spawnSync(process.execPath, [main, 'profiles'], { cwd: directory, encoding: 'utf8' })).toMatchObject({
         status: 0,
-        stderr: 'etcdmark: etcdmark.yaml: json has no value and is ignored: give it one, or remove the line\n',
+        stderr: 'etcdmark: etcdmark.yaml: json has no value and is ignored: set a value, or remove the line\n',
       });
     });
 

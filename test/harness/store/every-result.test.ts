@@ -136,5 +136,5 @@ it('refuses an assessment that has lost a run.json', async () => {
   expect(await readResult(directory)).toMatchObject(assessmentOf(runs));
   const lost = join(directory, readdirSync(directory).sort()[0]!);
   rmSync(join(lost, 'run.json'));
-  await expect(readResult(directory)).rejects.toThrow(`${lost} holds no run`);
+  await expect(readResult(directory)).rejects.toThrow(`${lost} contains no results`);
 });

@@ -88,7 +88,7 @@ describe('loadRun', () => {
   it('refuses a directory without runs', async () => {
     mkdirSync(root, { recursive: true });
     await expect(loadRun(root)).rejects.toThrow(
-      /holds no run: use the folder that run, assess or probe --history has printed/,
+      /contains no results: use a directory created by run, assess or probe --history/,
     );
   });
 

@@ -83,7 +83,7 @@ describe('a Latency', () => {
 describe('serializeRun', () => {
   it('keeps the data of a Run that does not fit its schema', () => {
     const invalid = { ...buildRun({ durationS: 2 }), durationS: -1 };
-    expect(faultOf(invalid)?.text).toMatch(/this run has a figure that etcdmark does not expect \(durationS: /);
+    expect(faultOf(invalid)?.text).toMatch(/this run contains an unexpected value \(durationS: /);
     expect(JSON.parse(serializeRun(invalid))).toEqual(JSON.parse(JSON.stringify(invalid)));
     expect(faultOf(buildRun({ durationS: 2 }))).toBeUndefined();
   });
@@ -97,7 +97,7 @@ describe('parseProbe', () => {
 
   it('does not read a Probe that does not fit its schema, but its data are stored', () => {
     const invalid = { ...buildProbe({ samples: 100 }), path: 1 as unknown as string };
-    expect(faultOf(invalid)?.text).toMatch(/^this probe has a figure that etcdmark does not expect \(path: /);
+    expect(faultOf(invalid)?.text).toMatch(/^this probe contains an unexpected value \(path: /);
     expect(JSON.parse(serializeProbe(invalid))).toEqual(JSON.parse(JSON.stringify(invalid)));
   });
 
