@@ -1,6 +1,6 @@
 /**
- * Turns what a cluster writes and reads into a profile. Of each object only its kind, the length of its value and the time of the write are
- * kept: no key, no name and no value.
+ * Builds a profile from a cluster's observed reads and writes. Only the resource type, value size and time of each
+ * write are kept, never keys, names or values.
  */
 import type { Random } from '../../common/base/random.ts';
 import { COMPACT_EVERY_S, type Observed } from '../capacity/index.ts';
@@ -10,38 +10,38 @@ import { neutralNames } from './neutral-names.ts';
 
 export type Change = 'create' | 'update' | 'delete';
 
-/** Requests that kube-apiserver sent to etcd, by kind. */
+/** Rates of the read requests that kube-apiserver sent to etcd for one resource type. */
 export interface Reads {
   readonly name: string;
   readonly getsPerS: number;
-  /** Each page counts, and so does a list of a single namespace. */
+  /** List requests per second. Each page counts as a request, and so does a single-namespace list. */
   readonly listsPerS: number;
-  /** The objects that those requests have read. Undefined if kube-apiserver does not report them. */
+  /** Objects returned by those list requests. Undefined if kube-apiserver does not report this metric. */
   readonly listedObjectsPerS?: number | undefined;
-  /** Since 1.34, kube-apiserver counts a kind by listing all its keys. */
+  /** Keys-only lists, which kube-apiserver uses to count objects since 1.34. */
   readonly keyListsPerS?: number;
   readonly countsPerS: number;
 }
 
-/** Writes in each tenth of a second. */
+/** Write counts per 100 ms time slot. */
 type Slots = Map<number, number>;
 
 interface Written {
   readonly counts: Record<Change, number>;
-  /** Some of the lengths, each with the same chance. */
+  /** A uniform random sample of the value sizes. */
   readonly lengths: number[];
   seen: number;
   readonly slots: Record<Change, Slots>;
   leased: number;
 }
 
-/** Lengths that are kept of each kind. The p99 of them is exact to a few percent. */
+/** Value sizes sampled per resource type. This gives a p99 that is accurate to a few percent. */
 const MOST_LENGTHS = 5_000;
-/** With fewer writes, the sizes of the objects that exist count too. */
+/** With fewer observed writes than this, the sizes of stored objects are added to the sample. */
 const ENOUGH_LENGTHS = 500;
 const SLOT_MS = 100;
 
-/** The limits of the built-in profiles. Without them, a run would pass however slow it is. */
+/** The same thresholds as in the built-in profiles. Without them, a run would pass at any latency. */
 const THRESHOLDS = [
   {
     metric: 'total.responseMs.p99',
@@ -61,7 +61,7 @@ export class Learner {
     this.#random = random;
   }
 
-  /** `name` is the kind of the object, `atMs` counts from the start of the watch. */
+  /** Records one write. `name` is the resource type, and `atMs` is the time since the watch started. */
   add(name: string, change: Change, valueBytes: number, isLeased: boolean, atMs: number): void {
     const written = this.#written.get(name) ?? nothingWritten();
     this.#written.set(name, written);
@@ -77,7 +77,7 @@ export class Learner {
     if (at < MOST_LENGTHS) written.lengths[at] = valueBytes;
   }
 
-  /** A profile for `run` and `plan`, as data for YAML. */
+  /** Builds a profile for `run` and `plan`, ready to be serialized as YAML. */
   profile({ name, durationS, observed, reads, rangesPerS, grantedTtlsS }: Learned): object {
     const stored: Record<string, object> = {};
     const objects: Record<string, object> = {};
@@ -86,7 +86,7 @@ export class Learner {
     const countOf = (kind: string): number => Math.max(1, observed.kinds.find((one) => one.name === kind)?.count ?? 1);
     const renewals = this.#written.get('masterleases')?.counts ?? { create: 0, update: 0 };
     const renewalsPerS = (renewals.create + renewals.update) / durationS;
-    /** Reads that the sources for writes cause. */
+    /** Rate of the reads that the write sources already send. */
     let includedPerS = READS_PER_RENEWAL * renewalsPerS;
     const kinds = observed.kinds.filter(({ count }) => count > 0).map((kind) => kind.name);
     for (const [kind, object] of neutralNames([...kinds, ...this.#written.keys()])) {
@@ -107,7 +107,7 @@ export class Learner {
       const dispersion = (change: Change): number => (written ? dispersionOf(written.slots[change], durationS) : 0);
       const replaced = written === undefined || isEvent ? 0 : replacedCount(written, durationS) / durationS;
       includedPerS += replaced;
-      // Updates and replacements choose among the objects that exist.
+      // Updates and replacements need at least one existing object to pick.
       const existing = Math.max(count, perS('update') + replaced > 0 ? 1 : 0);
       objects[object] = {
         resource: STORED_AS[object] ?? object,
@@ -173,12 +173,13 @@ export class Learner {
     };
   }
 
-  /** The rate of all writes over time, in up to ten parts. Leases are renewed all the time and say nothing about it. */
+  /** Splits the overall write rate into up to ten phases. Lease renewals are constant, so they are ignored. */
   #phases(durationS: number): object[] {
     const parts = Math.max(1, Math.min(MOST_PHASES, Math.floor(durationS / LEAST_PHASE_S)));
     const sums = new Array<number>(parts).fill(0);
     for (const [kind, { slots: byChange }] of this.#written) {
-      // No source follows the times of deletions. Those of events are expiries, which come a whole lease at a time.
+      // Deletions are ignored, because no source replays their timing. Event deletions are lease expiries, which arrive in
+      // bulk.
       for (const slots of [byChange.create, byChange.update]) {
         if (dispersionOf(slots, durationS) < EVEN || kind === 'leases' || kind === 'masterleases') continue;
         for (const [slot, count] of slots) {
@@ -199,23 +200,23 @@ export class Learner {
 export interface Learned {
   readonly name: string;
   readonly durationS: number;
-  /** The objects that exist. */
+  /** The objects stored in the cluster. */
   readonly observed: Observed;
   readonly reads: readonly Reads[];
-  /** All reads that the members answered. */
+  /** Total rate of Range requests across all members. */
   readonly rangesPerS: number;
-  /** By kind, the time for which the lease of its first leased object was granted. */
+  /** The granted lease TTL of the first leased object of each resource type. */
   readonly grantedTtlsS?: ReadonlyMap<string, number | undefined>;
 }
 
-/** Source: the model `masterlease`. */
+/** Reads per masterlease renewal. Source: the `masterlease` model. */
 const READS_PER_RENEWAL = 4;
 const READ_BY_RENEWALS = ['endpoints', 'endpointslices'];
 
-/** Each kube-apiserver has a masterlease, and watches every kind except events and these. */
+/** Each kube-apiserver has one masterlease, and watches every resource type except events and these. */
 const NOT_CACHED = ['masterleases', 'ranges', 'other'];
 
-/** The compactor, and what else every kube-apiserver does. Source: profiles/steady-state.yaml. */
+/** Returns the compactor and the other periodic requests of kube-apiserver. Source: profiles/steady-state.yaml. */
 function maintenanceOf({ retention, compactEveryS = COMPACT_EVERY_S }: Observed): object[] {
   const every = (name: string, model: string, everyS: number): object => ({
     name,
@@ -236,12 +237,12 @@ function leaseOf(grantedS: number | undefined): object {
   return { ...DEFAULT_LEASE, ttl: `${ttlS}s`, reuseFor: `${reuseForS}s` };
 }
 
-/** Assumed: the usual bound for chance, in standard deviations. */
+/** Differences up to this many standard deviations are treated as random. Assumed: the conventional bound. */
 const MAX_CHANCE_DEVIATIONS = 3;
 
 /**
- * How many of the creations a deletion makes up for. In a steady state, all are, but a watch sees more of one or the other by chance. Only a
- * surplus beyond that is growth.
+ * Returns how many creations are offset by a deletion. In a steady state all are, but a short watch sees more of one or
+ * the other by chance. Only a surplus beyond random variation counts as growth.
  */
 function replacedCount({ counts, slots }: Written, durationS: number): number {
   const varianceOf = (change: Change): number => counts[change] * Math.max(1, dispersionOf(slots[change], durationS));
@@ -253,8 +254,9 @@ function replacedCount({ counts, slots }: Written, durationS: number): number {
 const PAGE_OBJECTS = 500;
 
 /**
- * Whole lists of `count` objects that read as many objects as the cluster's lists did, and the requests that are left, such as lists of an
- * empty namespace. If the number of objects is unknown, every request counts as a full page.
+ * Splits the observed lists into full lists of `count` objects, which read as many objects as the cluster did, and the
+ * remaining small requests, such as lists of an empty namespace. If the number of listed objects is unknown, every
+ * request counts as a full page.
  */
 function splitLists(reads: Reads, count: number): Readonly<Record<'wholePerS' | 'page' | 'smallPerS', number>> {
   const { listsPerS } = reads;
@@ -266,10 +268,13 @@ function splitLists(reads: Reads, count: number): Readonly<Record<'wholePerS' | 
   return { wholePerS, page: isPaged ? PAGE_OBJECTS : 0, smallPerS: listsPerS - wholePerS * (isPaged ? pages : 1) };
 }
 
-/** Source: the range that a plan gives the sizes of a profile. */
+/** Sizes within this factor count as equal. Source: the uncertainty that a plan assumes for the sizes in a profile. */
 const SAME_SIZE_FACTOR = 1.1;
 
-/** What a plan must know about the stored objects, if the profile preloads fewer of them, or writes them in another size. */
+/**
+ * Returns the actual count and size of the stored objects, for a plan, where they differ from what the profile preloads
+ * and writes.
+ */
 function differencesFrom(
   { count, valueBytes }: Observed['kinds'][number],
   preloaded: number,
@@ -281,7 +286,7 @@ function differencesFrom(
   return { ...(count > preloaded && { count }), ...(hasOtherSize && { size: `${Math.round(valueBytes)}B` }) };
 }
 
-/** A run has to write these objects before it starts. */
+/** Caps the preload per resource type, because a run must write it before it starts. */
 const MOST_OBJECTS = 20_000;
 const MOST_PHASES = 10;
 const LEAST_PHASE_S = 10;
@@ -292,7 +297,7 @@ const STORED_AS: Readonly<Record<string, string>> = {
   endpoints: 'services/endpoints',
 };
 
-/** The smallest and largest value that a profile can have. */
+/** Bounds on the value size in a profile. */
 const LEAST_BYTES = 24;
 const MOST_BYTES = 1_500_000;
 
@@ -306,7 +311,7 @@ function sizeOf(lengths: readonly number[], meanBytes: number | undefined): stri
   return Object.fromEntries(Object.entries(shares).map(([name, q]) => [name, bytes(at(q))]));
 }
 
-/** The variance of the writes in each tenth of a second, divided by their mean: 0 for a clock, 1 for independent writers. */
+/** Index of dispersion (variance / mean) of the writes per time slot: 0 for periodic writes, 1 for a Poisson process. */
 function dispersionOf(slots: Slots, durationS: number): number {
   if (slots.size === 0) return 0;
   const counts = [...slots.values()];
@@ -320,7 +325,7 @@ function nothingWritten(): Written {
   return { counts: { create: 0, update: 0, delete: 0 }, lengths: [], seen: 0, slots, leased: 0 };
 }
 
-/** Below this, writes come evenly; above the second value, in bursts. */
+/** Dispersion thresholds: writes are periodic below `EVEN`, and bursty above `BURSTS`. */
 const EVEN = 0.5;
 const BURSTS = 2;
 

@@ -1,6 +1,9 @@
-/** What looks like a kind may be a name: of a database in the keys of Patroni, or of a company in a custom resource. */
+/**
+ * Anonymizes resource types, which can contain private names: a database in Patroni's keys, or a company in a custom
+ * resource.
+ */
 
-/** Source: the resources that kube-apiserver stores, as its keys name them. `other` stands for keys without a kind. */
+/** Resource types that kube-apiserver stores, as named in its keys. `other` covers keys without a resource type. */
 const BUILT_IN = `apiservices certificatesigningrequests clusterrolebindings clusterroles configmaps controllerrevisions
   controllers cronjobs csidrivers csinodes csistoragecapacities customresourcedefinitions daemonsets deployments endpoints
   endpointslices events flowschemas horizontalpodautoscalers ingress ingressclasses ipaddresses jobs leases limitranges
@@ -9,7 +12,7 @@ const BUILT_IN = `apiservices certificatesigningrequests clusterrolebindings clu
   resourceclaims resourcequotas resourceslices rolebindings roles runtimeclasses secrets serviceaccounts servicecidrs
   services statefulsets storageclasses validatingwebhookconfigurations volumeattachments`.split(/\s+/);
 
-/** Kinds of Kubernetes keep their names. The others become `custom-a`, `custom-b` and so on: a resource has no digits. */
+/** Built-in resource types keep their names. Others become `custom-a`, `custom-b` and so on. */
 export function neutralNames(kinds: Iterable<string>): Map<string, string> {
   let count = 0;
   return new Map(

@@ -1,4 +1,4 @@
-/** Watches a running cluster for some minutes and learns its load. */
+/** Watches a running cluster for a few minutes and learns its workload. */
 import { ApiError } from '../../common/api/index.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import type { Random } from '../../common/base/random.ts';
@@ -22,23 +22,23 @@ export interface LearnOptions {
   readonly name: string;
   readonly durationS: number;
   readonly keyPrefix?: string | undefined;
-  /** URL or kubeconfig of a kube-apiserver, which knows the reads by kind. */
+  /** URL or kubeconfig of a kube-apiserver, whose metrics break reads down by resource type. */
   readonly apiserver?: string | undefined;
-  /** Reads of one member that answers for all of them. */
+  /** Returns the total number of Range requests that the members have served, or undefined if unknown. */
   readonly rangesServed: () => Promise<number | undefined>;
-  /** Called before the watch starts. Throws if it costs too much. */
+  /** Called with the estimated watch traffic before the watch starts. Throws if that is too high. */
   readonly onCost: (bytesPerS: number) => void;
   readonly onWarning: (text: string) => void;
   readonly onSecond: (elapsedS: number) => void;
 }
 
-/** Enough objects of each kind for the p90 of their sizes. */
+/** Objects sampled per resource type. Enough to estimate the p90 size. */
 const PLACES = 50;
 
-/** Bytes of an event besides its value: key, revisions and the frame around them. */
+/** Overhead of a watch event besides its value: key, revisions and framing. */
 const EVENT_BYTES = 100;
 
-/** What the watch transfers: every write, once. */
+/** Estimates the watch traffic in bytes/s. The watch receives every write once. */
 export function watchCost({ kinds }: Observed): number {
   return sum(
     kinds,
@@ -47,7 +47,7 @@ export function watchCost({ kinds }: Observed): number {
   );
 }
 
-/** Resolves to a profile as data for YAML. */
+/** Resolves with a profile, ready to be serialized as YAML. */
 export async function learnProfile(options: LearnOptions): Promise<object> {
   const { control, clock, signal, durationS, apiserver, rangesServed, onSecond } = options;
   const store = await findStore(control, options.keyPrefix);
@@ -89,7 +89,7 @@ export async function learnProfile(options: LearnOptions): Promise<object> {
   });
 }
 
-/** Undefined if the lease has expired, or if this user may not read it. */
+/** Returns the granted TTL of a lease, or undefined if the lease has expired or this user may not read it. */
 async function grantedTtlS(control: LearnOptions['control'], id: bigint): Promise<number | undefined> {
   try {
     const { grantedTtl } = await control.leaseTimeToLive({ id });

@@ -20,7 +20,7 @@ import { assertProfileLimits } from '../workload/profile-limits.ts';
 
 const EXTENSION = '.yaml';
 
-/** The load of a cluster of which only the size is known. */
+/** The profile used for a cluster when only its size is known. */
 export const STEADY_PROFILE = 'steady-state';
 
 /** The names of the shipped profiles. */
@@ -31,7 +31,7 @@ export function profileNames(): string[] {
     .sort();
 }
 
-/** The scenarios of the gate, as `--profile` takes them. */
+/** The names of the gate scenarios, in the form that `--profile` accepts. */
 export function gateProfileNames(): string[] {
   return projectFiles('profiles/gate')
     .map((file) => `gate/${basename(file, EXTENSION)}`)
@@ -59,17 +59,20 @@ export function profileText(nameOrFile: string): string {
   }
 }
 
-/** What the user has stated. */
+/** The cluster size and `--set` values that the user specified. */
 export interface ProfileSettings extends ClusterSize {
   readonly parameters?: Readonly<Record<string, string>>;
 }
 
-/** A profile with everything that it includes. Throws UsageError with one line if anything is wrong. */
+/** Loads a profile and resolves its includes. Throws a one-line UsageError if it is invalid. */
 export function loadProfile(nameOrFile: string, size: ClusterSize = {}): Profile {
   return load(nameOrFile, size, undefined);
 }
 
-/** Each profile gets the parameters that it has. Throws UsageError for one that none has. */
+/**
+ * Loads profiles, and passes each one the parameters that it declares. Throws UsageError for a parameter that none
+ * declares.
+ */
 export function loadProfiles(names: readonly string[], { parameters = {}, ...size }: ProfileSettings): Profile[] {
   const given = Object.entries(parameters);
   if (given.length === 0) return names.map((name) => loadProfile(name, size));
@@ -81,22 +84,22 @@ export function loadProfiles(names: readonly string[], { parameters = {}, ...siz
   });
 }
 
-/** The profile as it is once a parameter is set, here with all its defaults. */
+/** Loads the `whenSet` variant of a profile, with every parameter at its default. */
 export function loadWhenSet(nameOrFile: string): Profile {
   return load(nameOrFile, {}, {});
 }
 
 export function parameterNames(nameOrFile: string): string[] {
   const text = profileText(nameOrFile);
-  // Spares parsing all shipped profiles to find the few that have any.
+  // Avoids parsing every shipped profile to find the few that have parameters.
   if (profileNames().includes(nameOrFile) && !text.includes('\nparameters:')) return [];
   const profile = shipped(nameOrFile) ?? withLines(nameOrFile, text, () => parsedProfile(nameOrFile));
   return Object.keys(profile.parameters ?? {});
 }
 
 /**
- * The shipped profiles that these parameters are meant for. One that several profiles have, such as `controller-qps`, goes with those that
- * the others name. Throws UsageError for one that none has.
+ * Finds the shipped profiles that declare these parameters. A shared parameter, such as `controller-qps`, is attributed
+ * to the profiles that the other parameters select. Throws UsageError for an unknown parameter.
  */
 export function profilesWith(parameters: readonly string[]): string[] {
   const all = profileNames().map((name) => ({ name, known: parameterNames(name) }));
@@ -123,7 +126,7 @@ function assertKnown(parameters: readonly string[], names: readonly string[]): v
   throw new UsageError(`--set ${unknown}: unknown parameter; ${parts.join(' ')}`);
 }
 
-/** One command reads the same few profiles many times. */
+/** Caches parsed YAML, because one command reads the same few profiles many times. */
 const parsedTexts = new Map<string, unknown>();
 const MAX_PARSED_TEXTS = 50;
 
@@ -133,7 +136,7 @@ function profileYaml(text: string, name: string): unknown {
   return structuredClone(parsedTexts.get(text));
 }
 
-/** YAML takes a bare > for the start of a folded text. */
+/** Parses a profile, and adds a hint for an unquoted >, which YAML reads as the start of a folded scalar. */
 function parseProfileYaml(text: string, name: string): unknown {
   try {
     return parseYaml(text, name, INPUT_LIMITS.profileParts);
@@ -156,14 +159,17 @@ function load(nameOrFile: string, size: ClusterSize, set: ProfileSettings['param
       return nameOrFile === STEADY_PROFILE ? asUsualCluster(composed) : composed;
     } catch (error) {
       if (set === undefined || !(error instanceof MistakeError)) throw error;
-      // The user cannot change a line of a shipped profile.
+      // Omit the line number, because users cannot edit a shipped profile.
       if (profileNames().includes(nameOrFile)) throw new UsageError(error.message);
       throw new MistakeError(pathWhenSet(data, error.path), error.message);
     }
   });
 }
 
-/** The profile scales with the nodes and pods itself, or else gets the steady load of those that it does not scale with. */
+/**
+ * Scales the profile to the cluster size. If it does not scale with nodes or pods itself, the matching steady-state
+ * traffic is added.
+ */
 function forSize(profile: Profile, size: ClusterSize): Profile {
   const composed = composeProfile(profile, shipped, size);
   const own = scalesBy(profile, shipped);
@@ -187,7 +193,7 @@ function asUsualCluster(steady: Profile): Profile {
   return { ...steady, usualObjects: Object.keys(steady.objects) };
 }
 
-/** All mistakes of a profile, each with its line. Empty if only `loadProfile` can tell what is wrong. */
+/** Lists a profile's validation errors with their line numbers. Errors that only `loadProfile` detects are not included. */
 export function mistakesIn(nameOrFile: string): readonly { readonly line: number; readonly text: string }[] {
   const written = profileText(nameOrFile);
   const data = profileYaml(written, nameOrFile);

@@ -1,4 +1,7 @@
-/** What a profile does to the members while the load runs: compact, defragment, kill or pause the leader, restart, free space. */
+/**
+ * Runs a profile's actions during the workload: compact, defragment, kill or pause the leader, restart members, recover
+ * space.
+ */
 import { setMaxListeners } from 'node:events';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, UsageError, errorMessage } from '../../common/base/errors.ts';
@@ -12,10 +15,10 @@ import { pause } from '../../common/platform/clock.ts';
 
 /** Defragmenting a large database can take minutes. */
 const DEFRAGMENT_MS = 120_000;
-/** A loaded member can be slow to accept a connection. It was started here, so it exists. */
+/** A member under load can be slow to accept a connection. etcdmark started it, so a long timeout is safe. */
 const DIAL_MS = 30_000;
 
-/** Throws UsageError if the profile has actions and the members were not started here. */
+/** Throws UsageError if the profile has actions and etcdmark did not start the members. */
 export function assertActionsAllowed(profile: Profile, isOurs: boolean): void {
   const [first] = profile.actions;
   if (first === undefined || isOurs) return;
@@ -29,7 +32,10 @@ interface ActionOptions {
   readonly target: Target;
   readonly clock: Clock;
   readonly startMs: number;
-  /** From before the load. `compact` ends there, because lists and watches of the load may still need later ones. */
+  /**
+   * The revision before the workload started. `compact` stops there, because lists and watches may still need later
+   * revisions.
+   */
   readonly revision: number;
   readonly onEvent: (event: RunEvent) => void;
 }
@@ -39,7 +45,7 @@ export function runActions(options: ActionOptions): { readonly done: Promise<voi
   const { profile, target, clock, startMs } = options;
   const control = connectControl({ ...target.connection, timeoutMs: DEFRAGMENT_MS, dialTimeoutMs: DIAL_MS });
   const stopped = new AbortController();
-  // Each action waits for it.
+  // Every action adds a listener to this signal.
   setMaxListeners(0, stopped.signal);
   const until = (dueMs: number): Promise<void> => pause(clock, Math.max(0, dueMs - clock.nowMs()), stopped.signal);
   const run = async (action: Action): Promise<void> => {
@@ -125,7 +131,7 @@ async function defragmentAll(target: Target, control: ControlClient, clock: Cloc
   }
 }
 
-/** The steps of the runbook: compact old revisions, defragment every member, then disarm the alarm. */
+/** Follows the recover-space runbook: compact old revisions, defragment every member, then disarm the alarm. */
 async function recoverSpace(target: Target, control: ControlClient, clock: Clock, report: Report): Promise<void> {
   const [first] = target.members;
   report('compaction', first!, `compacted to revision ${await compactHistory(control)}`);

@@ -1,4 +1,4 @@
-/** Combines what the generator processes counted: by class and by phase. */
+/** Aggregates the generators' counts by request class and by phase. */
 import { type Histogram, latencyFrom, newHistogram } from '../results/histogram.ts';
 import type { Latency, OperationStats, Operations, Phase } from '../results/run/index.ts';
 import { oversampledClasses, type Profile, timedPhases } from '../workload/index.ts';
@@ -13,9 +13,9 @@ export interface Collected {
 }
 
 /**
- * `measuredS`: how long the measured phases took. That is less than planned if the run was stopped early, and more if
- * operations were still in flight at the end; the extra time and its requests belong to the last phase. `scheduledS`: how long
- * they would have taken if every answer had come at once.
+ * Aggregates the records of a run. `measuredS` is the actual duration of the measured phases. It is shorter than
+ * planned if the run stopped early, and longer if operations were still in flight at the end; the extra time and its
+ * requests count toward the last phase. `scheduledS` is the duration with zero latency.
  */
 export function collectClasses(
   records: readonly ClassRecord[],
@@ -67,7 +67,7 @@ function byClass(records: readonly ClassRecord[], durationS: number): Operations
   return Object.fromEntries(names.map((name) => [name, statsOf(ofClass(name), durationS)]));
 }
 
-/** The latencies are those of the `timed` records. */
+/** Sums the counts of `records`. Latencies come only from the `timed` records. */
 function statsOf(records: readonly ClassRecord[], durationS: number, timed = records): OperationStats {
   const total = (field: 'scheduled' | 'completed' | 'errors' | 'skipped' | 'conflicts'): number =>
     sum(records, (record) => record[field]);

@@ -1,19 +1,19 @@
-/** Measures the speed of this machine. Histories compare these times across releases, so the work of a round must never change. */
+/** A CPU benchmark for this host. Histories compare its times across releases, so the work per round must never change. */
 import { Bench } from 'tinybench';
 import { OperationError } from '../../common/base/errors.ts';
 import type { SuiteTimes } from '../results/run/index.ts';
 
-/** A quarter of a second in all, which is hundreds of rounds. */
+/** 250 ms in total, which is enough for hundreds of rounds. */
 const TIMES_MS = { warmupTime: 100, time: 150 };
-/** 16 MiB: more than the cache of one core, as the heap of an etcd is. */
+/** 16 MiB, which exceeds one core's cache, as etcd's heap does. */
 const TABLE_WORDS = 2 ** 22;
-/** Few enough that most rounds fit in one time slice, so that other processes raise the mean but not the median. */
+/** Steps per round. Most rounds fit in one scheduler time slice, so other processes raise the mean but not the median. */
 const STEPS = 2_048;
 
-/** A round reads scattered memory, sorts, and encodes and decodes. It returns a checksum. */
+/** Creates a benchmark round that does random memory reads, a sort and a JSON round trip, and returns a checksum. */
 export function suiteRound(): () => number {
   const table = new Uint32Array(TABLE_WORDS);
-  // One cycle through all words. Source: the linear congruential generator of "Numerical Recipes".
+  // The table forms a single cycle through all words. Source: the linear congruential generator in "Numerical Recipes".
   for (let i = 0; i < TABLE_WORDS; i++) table[i] = (i * 1_664_525 + 1_013_904_223) % TABLE_WORDS;
   const read = new Uint32Array(STEPS);
   let at = 0;
@@ -24,7 +24,7 @@ export function suiteRound(): () => number {
   };
 }
 
-/** Blocks this thread. `now` is in milliseconds. */
+/** Runs the benchmark synchronously. `now` returns milliseconds. */
 export function timeCpuSuite(now = (): number => performance.now()): SuiteTimes {
   const bench = new Bench({ ...TIMES_MS, now, throws: true }).add('round', suiteRound(), { async: false });
   const { result } = bench.runSync()[0]!;

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../common/base/clock.ts';
 export function everySecond(clock: Clock, startMs: number, tick: (elapsedS: number) => void): Timer {
   let timer: Timer;
   const schedule = (dueS: number): void => {
-    // One more millisecond, because timers round down.
+    // Add a millisecond, because timers round down.
     timer = clock.after(Math.max(0, startMs + 1_000 * dueS + 1 - clock.nowMs()), () => {
       const elapsedS = Math.max(dueS, Math.floor((clock.nowMs() - startMs) / 1_000));
       schedule(elapsedS + 1);

@@ -1,6 +1,7 @@
 /**
- * Gives a database content, history and free pages. Each revision is its own request, as in Kubernetes. Transactions of many would be faster, but
- * members keep thousands of requests in memory, and would then hold the whole database there.
+ * Fills a database with objects, history and free pages. Each revision is a separate request, as in Kubernetes. Large
+ * transactions would be faster, but members keep thousands of recent requests in memory, and would then hold the whole
+ * database there.
  */
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
@@ -14,17 +15,17 @@ import { keyspaceOf, measuredMs, type Profile } from '../workload/index.ts';
 import { connectLoadClient } from './client/index.ts';
 import { connectOptionsOf } from './generators.ts';
 
-/** Source: the pods of the profile steady-state. */
+/** The objects to fill with. Source: the pods in the steady-state profile. */
 const POD = { resource: 'pods', namespaces: 50, preload: 0, size: 10_240, entropy: 0.35, growth: 0 } as const;
-/** What a pod takes in the database: three pages of 4 KiB. */
+/** Database space per pod revision: three 4 KiB pages. */
 const BYTES_PER_REVISION = 12_288;
 /** Assumed: a quarter of the database is current objects. */
 const REVISIONS_PER_KEY = 4;
-/** Assumed: enough to share syncs on a slow disk. etcd refuses requests when 5,000 wait. */
+/** Assumed: enough concurrency to batch fsyncs on a slow disk. etcd rejects requests once 5,000 are pending. */
 const WRITERS = 256;
-/** Assumed: a member that enlarges its database on a slow disk stalls for seconds, and a put can be repeated. */
+/** Assumed: a member can stall for seconds while it grows its database on a slow disk, and a put is safe to retry. */
 const ATTEMPTS = 3;
-/** Assumed: enough for 8 GiB on a slow disk. */
+/** Timeout for the compaction after the fill. Assumed: enough for 8 GiB on a slow disk. */
 const AGE_TIMEOUT_MS = 1_800_000;
 
 interface FillOptions {
@@ -35,20 +36,23 @@ interface FillOptions {
   readonly onProgress?: (share: number) => void;
 }
 
-/** The same size gives the same writes on every target. Throws OperationError if the target refuses them. */
+/**
+ * Fills the target's database. A given size always produces the same writes. Throws OperationError if the target
+ * rejects them.
+ */
 export async function fillDatabase(target: Target, options: FillOptions): Promise<void> {
   const control = connectControl(target.connection);
   try {
     const from = (await control.status({}, { signal: options.signal })).header?.revision ?? 0;
     await writeRevisions(target, control, options);
-    // The history of a running cluster is not ours to compact.
+    // Never compact an external cluster's history.
     if (target.kind !== 'endpoints') await age(control, from, options.signal);
   } finally {
     control.close();
   }
 }
 
-/** As after a compaction by kube-apiserver, the older half of the history has left free pages all over the file, and the newer is still there. */
+/** Compacts the older half of the history, as kube-apiserver would. This leaves free pages scattered across the file. */
 async function age(control: ControlClient, from: number, signal: AbortSignal): Promise<void> {
   const to = (await control.status({}, { signal })).header?.revision ?? 0;
   await control.compact(
@@ -77,7 +81,7 @@ async function writeRevisions(target: Target, control: ControlClient, options: F
   const write = async (connection: number): Promise<void> => {
     while (next < revisions && failure === undefined && !signal.aborted) {
       const sequence = next++;
-      // At random, so that old and current revisions share pages, as they do in a cluster.
+      // Pick randomly, so that old and current revisions share pages, as they do in a real cluster.
       const object = random.below(count);
       let error = await put(object, sequence, connection);
       for (let i = 1; i < ATTEMPTS && error !== undefined && !signal.aborted; i++)
@@ -86,7 +90,7 @@ async function writeRevisions(target: Target, control: ControlClient, options: F
       if (connection === 0) onProgress?.(next / revisions);
     }
   };
-  // Closing fails the writes that wait for an answer.
+  // Closing the client fails the pending writes.
   const close = (): void => client.close();
   signal.addEventListener('abort', close);
   await Promise.all(Array.from({ length: WRITERS }, (_, connection) => write(connection)));
@@ -96,7 +100,10 @@ async function writeRevisions(target: Target, control: ControlClient, options: F
   if (failure !== undefined) throw new OperationError(`filling the database failed: ${target.failure() ?? failure}`);
 }
 
-/** The load on a filled database. The compaction starts early, because it takes long and a profile can end with a pause. */
+/**
+ * Adds a compaction to a workload on a filled database. It starts early, because it is slow and a profile can end with
+ * a pause.
+ */
 export function withCompaction(profile: Profile, sizeBytes: number): Profile {
   if (sizeBytes === 0) return profile;
   return {
@@ -107,8 +114,8 @@ export function withCompaction(profile: Profile, sizeBytes: number): Profile {
 }
 
 /**
- * The flags of members that will hold this much: the default quota remains for the load. Throws UsageError if they set too small a quota.
- * `smaller`: how to ask for less data.
+ * Returns member flags with a quota that fits `sizeBytes` plus the default quota for the workload. Throws UsageError if
+ * the given flags set too small a quota. `smaller` tells the user how to ask for less data.
  */
 export function withRoomFor(
   sizeBytes: number,

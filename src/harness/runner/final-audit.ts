@@ -1,4 +1,7 @@
-/** The audit after the load: compares the keys in the cluster, and the watches, with the answers that the generators got. */
+/**
+ * The final consistency check: compares the cluster's keys and the watch events with the responses that the generators
+ * received.
+ */
 import type { Message } from '../../common/api/index.ts';
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
@@ -9,7 +12,7 @@ import { auditWatches } from './watches.ts';
 import type { Reports } from './generators.ts';
 import { sum } from '../results/stats/index.ts';
 
-/** Keys per Range request, as the watch cache of kube-apiserver lists them. */
+/** Keys per Range request, similar to the paged lists of kube-apiserver's watch cache. */
 const PAGE_KEYS = 2_000;
 
 interface AuditInput extends Reports {
@@ -39,7 +42,10 @@ export async function finalAudit({ control, clock, keyspace, loads, watches }: A
   };
 }
 
-/** Passes on every key of the profile, each resource at one revision. Resolves with the time of the last answer. */
+/**
+ * Calls `onFound` for every key of the profile, reading each resource at a single revision. Resolves with the time of
+ * the last response.
+ */
 async function findKeys(
   control: ControlClient,
   clock: Clock,

@@ -1,22 +1,28 @@
-/** How many generator processes a load needs, within what this machine and its cgroup allow. */
+/** Chooses the number of generator processes for a workload, within the limits of this host and its cgroup. */
 import { hostFacts } from '../host/environment.ts';
 import { sum } from '../results/stats/index.ts';
 import { dryRun, levelsOf, peakLevel, type Profile } from '../workload/index.ts';
 
-/** Source: `npm run bench -- peers`; a generator then uses a third of a CPU. */
+/** Request rate per generator, which uses about a third of a CPU. Source: `npm run bench -- peers`. */
 const GENERATOR_REQUESTS_PER_S = 10_000;
-/** Assumed: a watch event costs a generator as much as a request, and so do this many bytes of events. */
+/** Assumed: a watch event costs a generator as much as a request, and so does this much event payload. */
 const BYTES_PER_REQUEST = 10_000;
-/** Assumed: a client that never pauses gets an answer every 5 ms. */
+/** Assumed: a client without a rate limit gets a response every 5 ms. */
 const CLIENT_REQUESTS_PER_S = 200;
-/** Assumed: two generators are enough for such clients, because answers in large batches cost a tenth as much. */
+/** Assumed: two generators are enough for clients without a rate limit, because batched responses cost a tenth as much. */
 const MOST_UNPACED_PER_S = 2 * GENERATOR_REQUESTS_PER_S;
-/** Assumed: a generator takes a quarter of this. A gate has one for each side, and the rest is for the targets. */
+/**
+ * Memory budget per generator. Assumed: a generator uses a quarter of this. A gate runs one per side, and the targets
+ * need the rest.
+ */
 const BYTES_PER_GENERATOR = 512 * 2 ** 20;
 
 export type Machine = Pick<ReturnType<typeof hostFacts>, 'cpuCount' | 'cpuLimit' | 'memoryBytes' | 'memoryLimitBytes'>;
 
-/** For the heaviest of these profiles, as they will be sent. Half of the CPUs stay for the target. */
+/**
+ * Returns the number of generators for the heaviest of these scaled profiles. Half of the CPUs are reserved for the
+ * target.
+ */
 export function generatorsFor(profiles: readonly Profile[], machine: Machine = hostFacts()): number {
   const { cpuCount = 1, cpuLimit, memoryBytes, memoryLimitBytes } = machine;
   const cpus = Math.min(cpuCount, cpuLimit ?? Infinity);
@@ -34,7 +40,7 @@ function peakRequestsPerS(profile: Profile): number {
   const pacedPerS = sources.map(({ clients, requestsPerS = 0 }) => (requestsPerS * peak) / (clients ? 1 : mean) || 0);
   const events = profile.sources.map((source, i) => {
     const { writtenBytes = 0, requests = 1, clients = 0 } = sources[i]!;
-    // A closed loop is not rehearsed, so all its requests count as writes.
+    // A dry run does not simulate closed loops, so all their requests count as writes.
     const writesPerS =
       writtenBytes + clients === 0 ? 0 : pacedPerS[i]! || Math.min(MOST_UNPACED_PER_S, clients * CLIENT_REQUESTS_PER_S);
     return 'object' in source
@@ -44,7 +50,7 @@ function peakRequestsPerS(profile: Profile): number {
   return sum(pacedPerS) + sum(events) + Math.min(MOST_UNPACED_PER_S, unpaced * CLIENT_REQUESTS_PER_S);
 }
 
-/** Watches that read slowly on purpose leave their events in etcd. */
+/** Returns the watch events per write. Deliberately slow watches are excluded, because their events stay queued in etcd. */
 function watchesPerWrite({ watches, objects }: Profile, object: string): number {
   const reading = watches.filter((watch) => watch.object === object && watch.readEvery === undefined);
   return sum(reading, ({ count, scope }) => (scope === 'all' ? count : count / Math.max(1, objects[object]!.count)));

@@ -1,4 +1,4 @@
-/** The processes that send a load and hold its watches: of a run, or of the slices of a gate. */
+/** Manages the processes that send a workload and hold its watches, for a run or for the slices of a gate. */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import type { ControlClient } from '../cluster/control/index.ts';
@@ -12,10 +12,16 @@ import type { SecondRecord } from './worker/recorder.ts';
 
 /** Time from the start command to the start of the profile, so that every generator has received the command by then. */
 export const START_AFTER_MS = 200;
-/** Connections per generator. etcd's own request timeout is 5 s plus two election timeouts, so etcd has given up by `timeoutMs`. */
+/**
+ * Default connections per generator and request timeout. etcd's own timeout (5 s plus two election timeouts) expires
+ * before `timeoutMs`.
+ */
 export const CONNECT_DEFAULTS = { connections: 8, timeoutMs: 10_000 };
 
-/** With an auth token if the target has a user. etcd's simple tokens do not expire while they are used. */
+/**
+ * Builds connection options, with an auth token if the target has a user. etcd's simple tokens do not expire while in
+ * use.
+ */
 export async function connectOptionsOf(
   { endpoints, listed, connection: { tls, user } }: Target,
   control: ControlClient,
@@ -26,13 +32,13 @@ export async function connectOptionsOf(
 }
 
 export interface Placement {
-  /** Generator processes on this machine. */
+  /** Number of generator processes on this host. */
   readonly workers?: number | undefined;
-  /** Generators on other machines, instead of those on this one. */
+  /** Generators on other hosts, used instead of local ones. */
   readonly remote?: RemoteGenerators | undefined;
 }
 
-/** Of all generators together. */
+/** The workload of all generators combined. */
 type Load = Omit<LoadTaskConfig, 'kind' | 'shard' | 'shards' | 'preloaded'>;
 
 export interface Reports {
@@ -45,7 +51,7 @@ export class Generators {
   readonly clock: Clock;
   readonly senders: readonly Generator[];
   private readonly places: RemoteGenerators['places'] | undefined;
-  /** One for all watches of a machine, started for the first profile that has watches. */
+  /** One process per host holds all its watches. It is started for the first profile that has watches. */
   private readonly watchers: Generator[] = [];
   private prepared: (Load & { keyspace: Keyspace; watchers: Generator[] }) | undefined;
 
@@ -60,7 +66,7 @@ export class Generators {
     return [...this.senders, ...this.watchers].every((generator) => generator.isRunning);
   }
 
-  /** Writes the preload, unless `preloaded` has its ledgers. */
+  /** Prepares the senders, and writes the preload unless `preloaded` supplies its ledgers. */
   async prepareLoad(load: Load, preloaded?: readonly LedgerReport[]): Promise<void> {
     const shards = this.senders.length;
     const mostInFlight = Math.ceil((load.mostInFlight ?? Infinity) / shards);
@@ -89,7 +95,7 @@ export class Generators {
     await Promise.all(this.senders.map((sender) => sender.run(startMs)));
   }
 
-  /** While the load goes on. The ledgers are empty. */
+  /** Collects reports while the workload is running. Their ledgers are empty. */
   async interim(): Promise<Reports> {
     const { keyspace, watchers } = this.prepared!;
     const [loads, watches] = await Promise.all([this.loadReports(true), reportOfWatches(watchers, true)]);
@@ -110,7 +116,7 @@ export class Generators {
     return Promise.all(this.senders.map(async (sender) => (await sender.report({ isInterim })) as LoadReport));
   }
 
-  /** Ends the load that is running. */
+  /** Stops the running workload. */
   stop(): void {
     for (const sender of this.senders) sender.stop();
   }

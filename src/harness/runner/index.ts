@@ -5,8 +5,8 @@
  *     const target = await startTarget({ kind: 'etcd', binary: 'etcd', members: 1 }, { clock });
  *     const parts = await runProfile({ profile, target, seed: 7, client: 'lean', clock });
  *
- * Generator processes send the load on a schedule that does not wait for answers, unless the profile asks for a closed loop.
- * Each request has a response time (from its intended send) and a service time (from its actual send). After the load, all
+ * Generator processes send the workload on a schedule that does not wait for responses, unless the profile asks for a closed loop.
+ * Each request has a response time (from its intended send) and a service time (from its actual send). After the workload, all
  * acknowledged writes are audited and the keys are deleted. If the load generator was the bottleneck, the run is marked.
  */
 export { assertActionsAllowed } from './actions.ts';

@@ -1,15 +1,21 @@
-/** Times single writes over slow links. The figures of a load mix both cases, because its connections go to all members. */
+/**
+ * Times single writes at the leader and at a follower over slow links. A workload's latency mixes both, because it
+ * connects to all members.
+ */
 import type { Clock } from '../../common/base/clock.ts';
 import { withControl } from '../cluster/control/index.ts';
 import type { Target } from '../cluster/index.ts';
 import { median } from '../results/stats/index.ts';
 import { leaderOf } from './actions.ts';
 
-/** Assumed: enough for a median that the first write, which opens the connection, does not move. */
+/** Assumed: enough samples that the first write, which opens the connection, does not affect the median. */
 const WRITES = 11;
 const WRITE = { key: '/etcdmark/link', value: new Uint8Array(1) };
 
-/** A follower passes a write on to the leader, which takes a second round trip. Empty if the members do not serve the writes. */
+/**
+ * Measures the median write latency. A follower forwards writes to the leader, which adds a round trip. Returns no
+ * values if the writes fail.
+ */
 export function timeWrites(
   target: Target,
   clock: Clock,
@@ -27,6 +33,6 @@ export function timeWrites(
     const leader = target.members.indexOf(await leaderOf(target, control));
     return { leaderWriteMs: await medianAt(leader), followerWriteMs: await medianAt(leader === 0 ? 1 : 0) };
   });
-  // The load that follows meets the same fault and reports it.
+  // Ignore errors, because the workload that follows hits the same fault and reports it.
   return timing.catch(() => ({}));
 }

@@ -1,4 +1,4 @@
-/** Turns the seconds that the generators report into the live figures of a workload. */
+/** Computes live metrics from the generators' per-second reports. */
 import { definedOf } from '../../common/base/defined.ts';
 import { changeBetween } from '../cluster/metrics/readings.ts';
 import { newHistogram } from '../results/histogram.ts';
@@ -72,7 +72,7 @@ export class LiveWindow {
   }
 }
 
-/** What the rate limits of closed loops allow in this time. Undefined if one has no limit, and therefore no plan. */
+/** Returns how many requests the closed loops' rate limits allow in this interval, or undefined if any loop is unlimited. */
 function closedLoopRequests({ sources, warmup, phases }: Profile, fromS: number, toS: number): number | undefined {
   const level = levelsOf(warmup, phases).levelAt((1_000 * (fromS + toS)) / 2);
   const ratesPerS = sources.flatMap(({ arrivals, pace }) =>
@@ -86,7 +86,7 @@ function phaseAt(profile: Profile, atMs: number): string {
   return timedPhases(profile).find(({ endMs }) => endMs > atMs)?.name ?? 'tail';
 }
 
-/** The WAL fsync p99 of the slowest member in the last few seconds. It is left out if no member reported a sync. */
+/** Returns the slowest member's WAL fsync p99 over the last few seconds. Omitted if no member reported an fsync. */
 export function recentWalFsync({ readings }: Pick<MemberLog, 'readings'>, nowMs: number): LiveFigures {
   const p99sMs = [...readings.values()].flatMap((list) => {
     const before = list.findLast(({ atMs }) => atMs <= nowMs - 1_000 * WINDOW_S) ?? list[0]!;

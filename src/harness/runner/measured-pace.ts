@@ -1,9 +1,12 @@
-/** What a run shows about the rollout or the jobs of its profile. */
+/** Derives rollout and job timing from the results of a run. */
 import { formatSeconds, type Facts, type Run, type Warning } from '../results/run/index.ts';
 import { sum } from '../results/stats/index.ts';
 import { measuredMs, type Pace, paceOf, type Profile } from '../workload/index.ts';
 
-/** `profile` is the one that ran. After errors, or a part of the load, the time of a write is not known. */
+/**
+ * Computes the timing from the mean write latency of the run of `profile`. That latency is unknown after errors or a
+ * partial run.
+ */
 export function measuredPace(
   profile: Profile,
   { operations, total, partial }: Pick<Run, 'operations' | 'total' | 'partial'>,
@@ -15,11 +18,11 @@ export function measuredPace(
   const completed = sum(writes, (stats) => stats.completed);
   if (partial || total.errors + total.skipped > 0 || completed === 0) return paceOf(profile);
   const meanMs = sum(writes, (stats) => stats.completed * (stats.serviceMs.mean ?? 0)) / completed;
-  // Members on one machine answer sooner than the stated round trip allows.
+  // Members on one host respond faster than the specified peer RTT would allow.
   return paceOf(profile, Math.max(meanMs, peerRtt?.meanMs ?? 0));
 }
 
-/** A warning if the load was so short that it can have missed every start and end of a job. */
+/** Returns a warning if the run was so short that it may have missed every job start and finish. */
 export function withoutJobs(profile: Profile): Warning[] {
   const jobs = profile.sources.find((source) => source.model === 'jobs');
   if (jobs === undefined || jobs.arrivals.rate * measuredMs(profile) >= 999) return [];

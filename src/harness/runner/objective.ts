@@ -1,4 +1,4 @@
-/** A limit for the response time, as `--slo` takes it. */
+/** Parses and applies the latency SLO given with `--slo`. */
 import { UsageError } from '../../common/base/errors.ts';
 import { DURATION_MS, parseQuantity } from '../../common/base/units.ts';
 import { firstResponseLimit, percentileOf, RESPONSE_METRIC } from '../results/run/index.ts';
@@ -6,12 +6,12 @@ import type { Profile } from '../workload/index.ts';
 
 export interface Slo {
   readonly text: string;
-  /** As thresholds name it: `p95`, `p999`. */
+  /** The percentile as spelled in thresholds, such as `p95` or `p999`. */
   readonly quantile: string;
   readonly limitMs: number;
 }
 
-/** Takes `p95<50ms`, and k6's `p(95)<50ms`. Throws UsageError. */
+/** Parses `p95<50ms`, or k6's `p(95)<50ms`. Throws UsageError. */
 export function parseSlo(text: string): Slo {
   const [, digits = '', limit = ''] = /^p\(?([\d.,]+)\)?\s*<(.*)$/i.exec(text.trim()) ?? [];
   const percentile = percentileOf(`p${digits.replace(',', '.')}`);
@@ -22,7 +22,7 @@ export function parseSlo(text: string): Slo {
   return { text: text.trim(), quantile: percentile === 99.9 ? 'p999' : `p${percentile}`, limitMs };
 }
 
-/** The profile with this objective in place of its own limit for the same percentile. */
+/** Adds the SLO to the profile's thresholds, replacing any threshold for the same percentile. */
 export function withObjective(profile: Profile, { text, quantile, limitMs }: Slo): Profile {
   const metric = RESPONSE_METRIC + quantile;
   const others = profile.thresholds.filter((threshold) => threshold.metric !== metric);
@@ -30,7 +30,7 @@ export function withObjective(profile: Profile, { text, quantile, limitMs }: Slo
   return { ...profile, thresholds: [objective, ...others] };
 }
 
-/** The first limit that a profile has for a percentile of all its requests. */
+/** Returns the profile's first threshold on a percentile of total latency. */
 export function objectiveOf({ thresholds }: Profile): Slo | undefined {
   const own = firstResponseLimit(thresholds);
   return own && { text: `p${percentileOf(own.quantile)}<${own.limitMs}ms`, ...own };

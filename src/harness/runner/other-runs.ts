@@ -7,7 +7,10 @@ import { deleteLine } from './safety.ts';
 
 const MOST_FOLDERS = 10;
 
-/** They are never deleted here, because that run may still go on. Only folders as `prefixOfRun` names them count. */
+/**
+ * Warns about keys from other runs, but never deletes them, because those runs may still be active. Only prefixes in
+ * the format of `prefixOfRun` count.
+ */
 export async function keysOfOtherRuns(
   control: ControlClient,
   prefix: ByteString,
@@ -21,7 +24,7 @@ export async function keysOfOtherRuns(
     const [name = ''] = first.key.slice(prefix.length + 1).split('/');
     const folder = `${prefix}/${name}/`;
     key = prefixEnd(folder);
-    // The user's own keys may have such a name, but not the stamp of a generator.
+    // The user's own keys may have a similar name, but their values lack a generator's stamp.
     const isOurs = readStamp(first.value) !== undefined || first.key === `${folder}compact_rev_key`;
     if (!isOurs || !/^[0-9a-f]{8}$/.test(name)) continue;
     const { count } = await control.range({ key: folder, rangeEnd: key, countOnly: true });

@@ -1,16 +1,19 @@
-/** The load that the generators would have sent if every answer had come at once. */
+/** Computes the planned load: the requests that the generators would have sent with zero latency. */
 import { endOf, type Span } from '../results/merged-series.ts';
 import { sum } from '../results/stats/index.ts';
 import { measuredMs, type Profile } from '../workload/index.ts';
 import type { LoadReport } from './worker/generator.ts';
 
 interface PlannedLoad {
-  /** After the warm-up. An operation that starts in the last phase can have requests after it. */
+  /**
+   * The planned duration after the warm-up. An operation that starts in the last phase can send requests after that
+   * phase ends.
+   */
   readonly durationS: number;
   readonly requestsIn: (span: Span) => number;
 }
 
-/** Undefined if some clients send as fast as they are answered, or a generator is of an earlier release. */
+/** Returns undefined if any closed loop has no rate limit, or if a generator runs an earlier release. */
 export function plannedLoad(loads: readonly LoadReport[], profile: Profile): PlannedLoad | undefined {
   const plans = loads.flatMap(({ planned }) => planned ?? []);
   const isUnpaced = profile.sources.some(({ arrivals }) => arrivals.kind === 'closed' && arrivals.rate === undefined);

@@ -1,4 +1,7 @@
-/** Detects RangeStream by calling it. The version does not tell: grpc-proxy lacks it in front of etcd 3.7, and the bundled server has it. */
+/**
+ * Detects RangeStream support by calling it. The version is unreliable: grpc-proxy lacks it in front of etcd 3.7, and
+ * the bundled server has it.
+ */
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError } from '../../common/base/errors.ts';

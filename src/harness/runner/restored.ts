@@ -1,4 +1,4 @@
-/** Members that begin with a backup: how long their upkeep takes, and which of its objects the lists of a load read. */
+/** Starts members from a backup, times their maintenance, and selects the backup's objects for the workload's lists. */
 import { prefixEnd } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
@@ -22,7 +22,10 @@ interface Timing {
 /** Assumed: enough to compact or defragment 8 GiB on a slow disk. */
 const CALL_TIMEOUT_MS = 1_800_000;
 
-/** One member does this on a copy of its own: in production each has its own disk, and the load must meet the backup as it is. */
+/**
+ * Times restore, start, compaction and defragmentation on one member with its own copy. In production each member has
+ * its own disk, and the workload needs the backup unmodified.
+ */
 export async function timeUpkeep(spec: StartedSpec, backup: Backup, { clock, signal }: Timing): Promise<Upkeep> {
   let sinceMs = clock.nowMs();
   const lapS = (): number => {
@@ -52,11 +55,11 @@ export async function timeUpkeep(spec: StartedSpec, backup: Backup, { clock, sig
 interface RestoredOptions extends Timing {
   readonly upkeep: Upkeep;
   readonly profiles: readonly Profile[];
-  /** A list reads only the first objects of its kind, so that it takes no longer on a large backup. */
+  /** Limits each list to the first objects of its resource type, so that a large backup does not make it slower. */
   readonly isSampled?: boolean;
 }
 
-/** Resolves with members that are ready for the load of these profiles. */
+/** Starts members from the backup, and resolves when they are ready for these profiles. */
 export async function startRestored(spec: StartedSpec, backup: Backup, options: RestoredOptions): Promise<Target> {
   const { clock, signal, upkeep } = options;
   const target = await startFromBackup(spec, backup, { clock, signal, allowsNoSpace: true });
@@ -65,7 +68,7 @@ export async function startRestored(spec: StartedSpec, backup: Backup, options: 
   return { ...target, listed: found, snapshot: { ...upkeep, listedObjects } };
 }
 
-/** Stops the members if anything fails. */
+/** Calls `use` once the restored members have settled. Stops the members if anything fails. */
 async function withSettled<T>(
   target: Target,
   backup: Backup,
@@ -87,15 +90,18 @@ async function withSettled<T>(
   }
 }
 
-/** Source: the profile gate/reads lists as many. */
+/** Objects per sampled list. Source: the gate/reads profile lists the same number. */
 const SAMPLED_OBJECTS = 2_000;
-/** Where loads write, unless they have a --prefix. */
+/** The key prefix that workloads write under, unless --prefix is set. */
 const OF_LOADS = '/etcdmark/';
 
 type Range = Pick<ListedRange, 'key' | 'rangeEnd'>;
 type Counted = Range & { readonly count: number };
 
-/** A kind that the backup lacks is left out. The keys of another program than Kubernetes have no kinds, so a sample stands for all. */
+/**
+ * Finds the key ranges to list. Resource types that the backup lacks are omitted. Non-Kubernetes keys have no resource
+ * types, so one sample represents them all.
+ */
 async function listedRanges(
   control: ControlClient,
   { profiles, isSampled = false }: RestoredOptions,

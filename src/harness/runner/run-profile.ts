@@ -1,4 +1,4 @@
-/** Runs a profile against a target: prepares the generators, runs the load, audits the result, cleans up. */
+/** Runs a profile against a target: prepares the generators, runs the workload, audits the result, cleans up. */
 import { availableParallelism } from 'node:os';
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
@@ -25,19 +25,19 @@ import { INTERRUPTED, type RunParts, summarize, type Measured } from './summariz
 import type { SecondRecord } from './worker/recorder.ts';
 
 const DEFAULT_PREFIX: ByteString = '/etcdmark/registry';
-/** Operations in flight at the end of the profile, such as the life of a pod, get this long to finish. Source: assumed. */
+/** Grace period for operations still in flight at the end of the profile, such as a pod's lifecycle. Source: assumed. */
 const TAIL_MS = 60_000;
 /** Open-loop arrivals are skipped beyond this many in flight. Source: assumed; at 10,000/s the server has then stalled for 4 s. */
 const MOST_IN_FLIGHT = 40_000;
 
-/** Time from the start command to the start of the profile, if the command goes to other machines. Source: assumed. */
+/** Time from the start command to the start of the profile, for remote generators. Source: assumed. */
 const REMOTE_START_AFTER_MS = 1_000;
 
-/** Assumed: the generators have reported a second this long after its end. */
+/** Assumed: the generators report each second within this time after it ends. */
 const REPORT_DELAY_MS = 150;
 
 export interface RunProfileOptions extends Placement {
-  /** With its includes resolved, as `loadProfile` returns it. */
+  /** The profile with its includes resolved, as `loadProfile` returns it. */
   readonly profile: Profile;
   readonly target: Target;
   readonly seed: number;
@@ -47,16 +47,16 @@ export interface RunProfileOptions extends Placement {
   readonly durationS?: number | undefined;
   /** Multiplies every rate. */
   readonly rateScale?: number | undefined;
-  /** Prefix of all keys, without a slash at the end. */
+  /** Prefix of all keys, without a trailing slash. */
   readonly prefix?: ByteString | undefined;
-  /** Allows a load on a cluster that serves Kubernetes. */
+  /** Allows running against a cluster that serves Kubernetes. */
   readonly allowKubernetes?: boolean | undefined;
-  /** Compaction affects the whole cluster. The default allows it only for members that were started here. */
+  /** Compaction affects the whole cluster, so by default it is allowed only on members that etcdmark started. */
   readonly allowCompaction?: boolean | undefined;
   /** Skips the cleanup, for a target that is stopped right after the run. */
   readonly leaveKeys?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Called at the start of the load, every second, and at its end. */
+  /** Called at the start of the workload, every second, and at its end. */
   readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
 
@@ -89,7 +89,7 @@ class ProfileRun {
   private onPartial: OnPartial | undefined;
   private partials = 0;
   private handingOver: Promise<void> | undefined;
-  /** Undefined as long as nothing can have been written. */
+  /** Undefined until the run can have written keys. */
   private generators: Generators | undefined;
   private sampler: Sampler | undefined;
   private stopReason: string | undefined;
@@ -133,7 +133,10 @@ class ProfileRun {
     await this.handingOver;
   }
 
-  /** Called right after the members were read, so that this work does not make them look slow. */
+  /**
+   * Emits a partial result if one is due. Called right after a metrics round, so that this work does not make the
+   * members look slow.
+   */
   private handOverIfDue(startMs: number): void {
     const elapsedMs = this.options.clock.nowMs() - startMs;
     const due = Math.floor(elapsedMs / PARTIAL_EVERY_MS);
@@ -163,12 +166,12 @@ class ProfileRun {
     });
   }
 
-  /** Ends the processes and deletes the keys. Returns a warning if the cluster does not answer. */
+  /** Stops the generators and deletes the keys. Returns a warning if the cluster does not respond. */
   async close(): Promise<Warning | undefined> {
     await this.stopSampling();
     if (this.generators === undefined) return undefined;
     await this.generators.quit();
-    // If members that were started here have failed, their data is deleted with them.
+    // If members that etcdmark started have failed, their data is deleted along with them.
     if (this.options.leaveKeys === true || this.options.target.failure() !== undefined) return undefined;
     return cleanUp(this.control, this.prefix, this.options.target.connection);
   }
@@ -196,7 +199,7 @@ class ProfileRun {
       tls: target.connection.tls,
       control: this.control,
       key: this.prefix,
-      // A bundled member works in one thread; etcd uses every CPU.
+      // A bundled member is single-threaded, whereas etcd uses every CPU.
       processorsPerMember: target.kind === 'bundled' ? 1 : availableParallelism(),
       countedThreads: target.kind === 'bundled' ? 'main thread' : 'all threads',
       clock,
@@ -210,7 +213,7 @@ class ProfileRun {
     });
   }
 
-  /** Resolves when the load is done or was stopped early. */
+  /** Resolves when the workload is done or was stopped early. */
   private async drive(generators: Generators, startMs: number, revision: number): Promise<void> {
     const { clock, signal } = this.options;
     const onAbort = (): void => this.stopEarly(INTERRUPTED);
@@ -261,7 +264,7 @@ class ProfileRun {
     try {
       return await finalAudit({ control, clock: options.clock, ...reports });
     } catch (error) {
-      // After a fault the cluster may not answer. The measurement is kept, and the Run has no audit.
+      // The cluster may not respond after a fault. Keep the measurements, and return a run without an audit.
       this.stopReason ??= `the final consistency check could not be completed: ${errorMessage(error)}`;
       return undefined;
     }

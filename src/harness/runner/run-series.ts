@@ -1,4 +1,4 @@
-/** The seconds that the generators report, summed into the series of a Run, and the worst stalls among them. */
+/** Merges the generators' per-second reports into a run's time series, and tracks the longest stalls. */
 import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
 import { combineLatencies } from '../results/histogram.ts';
 import { MergedSeries } from '../results/merged-series.ts';
@@ -8,11 +8,11 @@ import { latencyOfCounts, sumByName } from './collect.ts';
 import type { SecondRecord } from './worker/recorder.ts';
 
 const MOST_STALLS = 50;
-/** A point waits this long for the other generators. Later seconds still count, but take more work. */
+/** How long a point waits for late generator reports. Later reports still count, but are more expensive to merge. */
 const LATE_S = 3;
 
 export class RunSeries {
-  /** The latest seconds, which are in no point yet. */
+  /** Recent records that have not been merged into a point yet. */
   private recent: SecondRecord[] = [];
   /** The end of the last second with requests. */
   endS = 0;
@@ -39,7 +39,7 @@ export class RunSeries {
     }
   }
 
-  /** Times without requests have points too. */
+  /** Returns the time series, including points for intervals without requests. */
   points(): SeriesPoint[] {
     const points = [...this.merged.points];
     for (let t = this.mergedUntilS; t < this.endS; t = this.merged.endFor(t)) {
@@ -48,7 +48,7 @@ export class RunSeries {
     return points;
   }
 
-  /** `wallStartMs`: the time of day at second 0. */
+  /** Returns the longest stalls in time order. `wallStartMs` is the wall-clock time at second 0. */
   stalls(wallStartMs: number): NonNullable<Run['stalls']> {
     return this.longest
       .toSorted((a, b) => a.atS - b.atS)

@@ -1,6 +1,6 @@
 /**
- * Keeps a run from harming a cluster that others use: checks before the load starts, reasons to stop while it runs, and the
- * removal of the keys that it wrote.
+ * Protects shared clusters from a run: preflight checks, abort conditions during the run, and cleanup of the keys that
+ * it wrote.
  */
 import { randomUUID } from 'node:crypto';
 import { AlarmType, type Message } from '../../common/api/index.ts';
@@ -23,19 +23,19 @@ import { countOf, type Warning } from '../results/run/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 
 /**
- * Where one run writes its keys. On a cluster that others use, and in a backup, this prefix is unique: the cleanup and the audit then meet
- * only what the run itself wrote, and runs at the same time do not share keys.
+ * Returns the key prefix of a run. The prefix is unique on an external cluster or a backup, so that the cleanup and the
+ * audit see only the run's own keys, and concurrent runs do not collide.
  */
 export function prefixOfRun(prefix: ByteString, { kind, snapshot }: Pick<Target, 'kind' | 'snapshot'>): ByteString {
   return kind === 'endpoints' || snapshot !== undefined ? `${prefix}/${randomUUID().slice(0, 8)}` : prefix;
 }
 
-/** The check of a running cluster on its own, for use before anything else starts. */
+/** Runs the preflight check against an external cluster, before anything else starts. */
 export async function assertEndpointsSafe(connection: ControlOptions, allowKubernetes: boolean): Promise<void> {
   await withControl(connection, (control) => assertSafe(control, { kind: 'endpoints', connection }, allowKubernetes));
 }
 
-/** False if that cannot be read. */
+/** Whether the cluster stores Kubernetes data. Returns false if that cannot be determined. */
 export async function holdsKubernetes(connection: ControlOptions): Promise<boolean> {
   const found = await withControl(connection, (control) =>
     findKubernetesPrefix(withoutCache(control), connection.keyPrefix),
@@ -82,7 +82,7 @@ interface StatusSource {
   ): Promise<Pick<Message<'StatusResponse'>, 'errors' | 'leader' | 'dbSize' | 'dbSizeQuota'>>;
 }
 
-/** Watches a cluster that was not started here while it is loaded, and reports reasons to stop. */
+/** Monitors an external cluster under load, and reports reasons to abort the run. */
 export class ClusterMonitor {
   private readonly control: StatusSource;
   private readonly onStopReason: (reason: string) => void;
@@ -106,7 +106,10 @@ export class ClusterMonitor {
     void this.checkStatus(latest.length > 0, nowMs);
   }
 
-  /** No metric shows alarms. Status shows them, and any member can answer it alone. It also stands in for missing metrics. */
+  /**
+   * Polls Status for alarms, which no metric exposes. Any member can serve Status without a quorum. It is also the
+   * fallback for missing metrics.
+   */
   private async checkStatus(hasMetrics: boolean, nowMs: number): Promise<void> {
     if (this.isAsking) return;
     this.isAsking = true;
@@ -122,7 +125,7 @@ export class ClusterMonitor {
         asReading({ leaderChanges: 0 }),
         asReading({
           dbSizeBytes: dbSize,
-          // Status has the quota since etcd 3.6.
+          // Status includes the quota since etcd 3.6.
           quotaBytes: dbSizeQuota || DEFAULT_THRESHOLDS.quotaDefault.value,
           hasLeader: Number(leader !== 0n),
           leaderChanges: Number(leader !== this.firstLeader),
@@ -131,14 +134,14 @@ export class ClusterMonitor {
       );
       if (reason !== undefined) this.onStopReason(reason);
     } catch {
-      // Silence stops the run when it lasts.
+      // Ignore single failures. The run stops if no member responds for `SILENT_MS`.
     } finally {
       this.isAsking = false;
     }
   }
 }
 
-/** Why the run must stop; undefined if it may continue. */
+/** Returns the reason to abort the run, or undefined if it may continue. */
 export function stopReason(
   first: readonly Reading[],
   latest: readonly Reading[],
@@ -158,7 +161,7 @@ export function stopReason(
   return undefined;
 }
 
-/** A run stops if no member answers for this long. Source: assumed, etcd's request timeout. */
+/** A run stops if no member responds for this long. Source: assumed, etcd's request timeout. */
 const SILENT_MS = 5_000;
 
 function silenceOf(silentMs: number): string | undefined {
@@ -168,7 +171,7 @@ function silenceOf(silentMs: number): string | undefined {
 /** Deleting a hundred thousand keys at once would hold a server's write lock for seconds. */
 const DELETE_BATCH_KEYS = 1_000;
 
-/** Deletes the keys that a run wrote, and their leases. Returns a warning if the cluster does not answer. */
+/** Deletes the keys that a run wrote, and their leases. Returns a warning if the cluster does not respond. */
 export async function cleanUp(
   control: ControlClient,
   prefix: ByteString,
@@ -185,7 +188,10 @@ export async function cleanUp(
   }
 }
 
-/** It names the endpoints, because the shell's variables may name another cluster. */
+/**
+ * Builds an etcdctl command that deletes a prefix. The endpoints are explicit, because the shell's environment may
+ * point to another cluster.
+ */
 export function deleteLine(folder: ByteString, { endpoints, tls }: ControlOptions): string {
   const urls = endpoints.map((one) => urlOf(typeof one === 'string' ? one : one.text, tls !== undefined));
   return `etcdctl del --prefix ${shellWord(folder)} --endpoints=${shellWord(urls.join(','))}`;
@@ -195,7 +201,7 @@ async function removeKeys(control: ControlClient, prefix: ByteString): Promise<v
   const range = { key: `${prefix}/`, rangeEnd: prefixEnd(`${prefix}/`) };
   const leases = new Set<bigint>();
   for (;;) {
-    // Not keysOnly: etcd 3.7 then leaves out the leases too.
+    // Do not use keysOnly, because etcd 3.7 then omits the leases too.
     const page = await control.range({ ...range, limit: DELETE_BATCH_KEYS });
     const last = page.kvs.at(-1);
     if (last === undefined) break;
@@ -206,10 +212,13 @@ async function removeKeys(control: ControlClient, prefix: ByteString): Promise<v
   await Promise.all([...leases].map((id) => control.leaseRevoke({ id }).catch(() => undefined)));
 }
 
-/** The history of a load of minutes takes seconds. Source: assumed. */
+/** Compacting the history of a few minutes of load takes seconds. Source: assumed. */
 const COMPACTION_TIMEOUT_MS = 120_000;
 
-/** Lets the next writes reuse the space of old revisions. Deleted keys occupy it too until then. Returns the revision. */
+/**
+ * Compacts to the current revision and returns it, so that new writes can reuse the space of old revisions and deleted
+ * keys.
+ */
 export async function compactHistory(control: ControlClient, options?: CallOptions): Promise<number> {
   const revision = (await control.status({})).header?.revision ?? 0;
   await control

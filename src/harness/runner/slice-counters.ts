@@ -1,4 +1,4 @@
-/** What the members of a target used for a slice. */
+/** Measures the resource usage of a target's members during a slice. */
 import { mapDefined } from '../../common/base/defined.ts';
 import { httpGet, type Target } from '../cluster/index.ts';
 import { changeBetween, readingOf, type Change, type Reading } from '../cluster/metrics/readings.ts';
@@ -7,39 +7,39 @@ import { hostTree } from '../host/index.ts';
 import { familyCounters, processGrowth, type ProcessCounters } from '../host/processes.ts';
 import { sumIfKnown } from '../results/stats/index.ts';
 
-/** What all members of a target used. A figure is undefined if the target does not report it. */
+/** Resource usage of all members of a target. A field is undefined if the target does not report it. */
 export interface ServerUse {
   readonly cpuMs: number | undefined;
-  /** Syncs of the write-ahead log. */
+  /** Number of WAL fsyncs. */
   readonly walSyncs: number | undefined;
   readonly backendCommits: number | undefined;
   readonly writtenBytes: number | undefined;
   /** System calls that write to a socket or a file. */
   readonly writeCalls: number | undefined;
   readonly peerBytes: number | undefined;
-  /** On Go's heap. */
+  /** Number of Go heap allocations. */
   readonly allocations: number | undefined;
   readonly allocatedBytes: number | undefined;
-  /** Of the largest member, at the end. */
+  /** RSS of the largest member at the end of the slice. */
   readonly rssBytes: number | undefined;
-  /** Of the largest member, since it started. */
+  /** Peak RSS of the largest member since it started. */
   readonly peakRssBytes: number | undefined;
   readonly members: readonly (Change & { readonly name: string })[];
 }
 
-/** /metrics of a loaded member. */
+/** Timeout for scraping /metrics from a member under load. */
 export const METRICS_TIMEOUT_MS = 5_000;
 
 type Moment = 'before the load' | 'after the load';
 
 interface MemberCounters {
   readonly reading: Reading;
-  /** Only of a member on this machine. */
+  /** Kernel counters. Available only for a member on this host. */
   readonly kernel: ProcessCounters;
   readonly heap: HeapCounters;
 }
 
-/** Source: the Go collector of Prometheus' client, which every etcd has. */
+/** Source: the Go collector in the Prometheus client, which every etcd includes. */
 const HEAP_COUNTERS = {
   allocations: 'go_memstats_mallocs_total',
   allocatedBytes: 'go_memstats_alloc_bytes_total',
@@ -63,17 +63,17 @@ export function countersOf({ kind, members, connection }: Target, moment: Moment
         httpGet(`${metricsUrl}/metrics`, METRICS_TIMEOUT_MS, connection.tls).then(
           ({ body }) => body,
           (error: unknown) => {
-            // k3s and RKE2 serve no metrics on the client port. Response times can still be compared.
+            // k3s and RKE2 serve no metrics on the client port. Latency can still be compared.
             if (kind === 'endpoints') return '';
             throw error;
           },
         );
-      // The answer of /metrics costs the member milliseconds, which must not count as load.
+      // Serving /metrics costs the member milliseconds of CPU time, which must not be attributed to the workload.
       const early = moment === 'after the load' ? readProcess() : undefined;
       const text = await scrape();
       let heap = heapCounters(text);
       if (moment === 'after the load' && heap.allocations !== undefined) {
-        // It also allocates as much as dozens of requests. A second answer shows how much.
+        // A scrape also allocates as much as dozens of requests. Measure that with a second scrape, and subtract it.
         const ofOneScrape = minus(heapCounters(await scrape()), heap);
         heap = minus(heap, ofOneScrape);
       }
@@ -89,11 +89,11 @@ export function useBetween(before: readonly MemberCounters[], after: readonly Me
     kernel: processGrowth(before[i]!.kernel, kernel),
     heap: minus(heap, before[i]!.heap),
   }));
-  // A restarted member has lost a part of its count.
+  // A restarted member has lost part of its counts.
   const sum = (pick: (member: (typeof members)[number]) => number | undefined): number | undefined =>
     sumIfKnown(members.map((member) => (member.isRestarted ? undefined : pick(member))));
   return {
-    // The kernel counts finer than the member, and what the member cannot count.
+    // Prefer the kernel's counters, which are more precise and include what the member cannot measure.
     cpuMs: sum(({ kernel, values: { cpuSeconds } }) => kernel.cpuMs ?? (cpuSeconds && cpuSeconds * 1_000)),
     walSyncs: sum(({ walFsync }) => walFsync?.count),
     backendCommits: sum(({ backendCommit }) => backendCommit?.count),

@@ -1,9 +1,12 @@
-/** What the generators counted in a slice. Without the histograms of a run: making them would take as long as a short slice. */
+/**
+ * Aggregates the generators' counts for a slice. Skips the histograms that a run uses, because building them would take
+ * as long as a short slice.
+ */
 import { ascending, sum, nearestRank } from '../results/stats/index.ts';
 import type { Reports } from './generators.ts';
 import type { ClassRecord, SparseCounts } from './worker/recorder.ts';
 
-/** Empty without requests. */
+/** Latency statistics. Empty if there were no requests. */
 type TimesMs = Readonly<Partial<Record<'p50' | 'p99' | 'mean', number>> & { sorted?: Float64Array }>;
 
 interface Requests {
@@ -15,10 +18,10 @@ interface Requests {
 }
 
 export interface SliceRequests {
-  /** By kind of request, such as `update pods`. */
+  /** Statistics by request class, such as `update pods`. */
   readonly operations: Readonly<Record<string, Requests>>;
   readonly total: Requests;
-  /** From a write to its watch events. */
+  /** Time from a write to the delivery of its watch events. */
   readonly deliveryMs: TimesMs;
 }
 

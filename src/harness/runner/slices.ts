@@ -1,4 +1,4 @@
-/** Short loads, for measurements that alternate between targets. */
+/** Runs slices: short workloads for measurements that alternate between targets. */
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError, errorMessage } from '../../common/base/errors.ts';
@@ -25,34 +25,34 @@ import { timeWatchProgress } from './watch-progress.ts';
 import { auditWatches } from './watches.ts';
 
 export interface Slice extends SliceRequests {
-  /** As it was planned. */
+  /** The planned duration. */
   readonly durationMs: number;
-  /** What the members used for these requests, in `tookMs`. */
+  /** The members' resource usage over `tookMs`. */
   readonly use: ServerUse;
   readonly tookMs: number;
   readonly compactionMs: number | undefined;
-  /** What the audit found wrong in the answers. */
+  /** Consistency violations that the audit found. */
   readonly violations: readonly string[];
   /** The watches that had not delivered all their events when the wait for them ended. */
   readonly lateWatches?: readonly string[];
-  /** The share of one CPU that the busiest generator process used. Near 1, the load was limited by the generator. */
+  /** CPU usage of the busiest generator process, as a share of one CPU. Near 1, the generator was the bottleneck. */
   readonly generatorCpuShare: number;
 }
 
-/** Is called when the load of a slice has ended. Its watches stay open, and its audit waits, until this resolves. */
+/** Called when a slice's workload has ended. The watches stay open, and the audit waits, until this resolves. */
 export type Observer = () => Promise<void>;
 
-/** The target does not serve the load: it has ended, or refuses requests. */
+/** The target cannot serve the workload, because it has exited or rejects requests. */
 export class TargetFailure extends OperationError {}
 
-/** Time for the start command to reach every generator. Shorter than that of a run, because a gate has many slices. */
+/** Time for the start command to reach every generator. Shorter than for a run, because a gate has many slices. */
 export const SLICE_START_AFTER_MS = 50;
 /** Assumed: with etcd's default timeouts an election takes one to two seconds. */
 const LONGEST_FAILOVER_MS = 30_000;
 const LEADER_POLL_MS = 10;
-/** More than this takes too long to write and to read back for each slice. Source: assumed. */
+/** A larger preload takes too long to write and read back for every slice. Source: assumed. */
 const SMALL_PRELOAD_OBJECTS = 1_000;
-/** Assumed: gives requests to compare even if a compaction ends at once. */
+/** Assumed: a minimum duration, so that there are requests to compare even if the compaction finishes immediately. */
 const LEAST_COMPACTION_LOAD_MS = 100;
 
 export function hasLargePreload(profile: Profile): boolean {
@@ -63,13 +63,13 @@ export function compacts({ actions }: Profile): boolean {
   return actions.some((action) => action.do === 'compact');
 }
 
-/** What a target holds before each round of slices. */
+/** The data that a target must hold before each round of slices. */
 interface Content {
   readonly databaseBytes: number;
   readonly profiles: readonly Profile[];
 }
 
-/** A target that gets slices of load. */
+/** Wraps a target to run slices against it. */
 export class SliceTarget {
   readonly target: Target;
   private control: ControlClient;
@@ -77,7 +77,7 @@ export class SliceTarget {
   private slices = 0;
   private state: 'new' | 'filled' | 'compacted' = 'new';
   private hasCopy = false;
-  /** Large preloads that are in the database, by the objects of their profile. */
+  /** Large preloads that are already in the database, keyed by their profile's `objects`. */
   private readonly stored = new Map<Profile['objects'], SliceKeys>();
   private readonly audited = new Set<Profile['objects']>();
 
@@ -87,7 +87,7 @@ export class SliceTarget {
     this.prefix = prefix;
   }
 
-  /** Throws if the target must not get load, for example because it serves Kubernetes. */
+  /** Connects to the target. Throws if it must not be put under load, for example because it serves Kubernetes. */
   static async connect(target: Target, prefix: ByteString, allowKubernetes: boolean): Promise<SliceTarget> {
     const control = connectControl(target.connection);
     try {
@@ -100,9 +100,9 @@ export class SliceTarget {
   }
 
   /**
-   * Makes the target ready for a round of slices. Members that were started here are filled once, and then start anew from a copy.
-   * A running cluster is filled again after a compaction. After a start from the copy, it resolves with the time from the start of the
-   * processes to the first linearizable read.
+   * Prepares the target for a round of slices. Members that etcdmark started are filled once, and afterward restart
+   * from a copy. An external cluster is refilled after a compaction. After a restart from the copy, resolves with the
+   * time from process start to the first linearizable read.
    */
   async renew(
     loads: SliceLoads,
@@ -138,12 +138,15 @@ export class SliceTarget {
     return startMs;
   }
 
-  /** Of a running cluster, the leader may not be among the endpoints. Then the first of them stands for it. */
+  /**
+   * Finds the leader. Falls back to the first member, because the endpoints of an external cluster may not include the
+   * leader.
+   */
   leader(): Promise<Member> {
     return leaderOf(this.target, this.control).catch(() => this.target.members[0]!);
   }
 
-  /** Reads the metrics of every member once a second, until it is aborted. */
+  /** Scrapes every member's metrics once per second, until aborted. */
   sample(clock: Clock, onReading: (reading: Reading) => void): { abort: () => Promise<void> } {
     const { target, control, prefix: key } = this;
     const members = target.members.map(({ name, metricsUrl }) => ({ name, metricsUrl }));
@@ -152,12 +155,12 @@ export class SliceTarget {
     return sampleMembers({ ...asked, ...limits, members, control, key, tls: target.connection.tls, clock, onReading });
   }
 
-  /** Starts members that were started here anew, without data. */
+  /** Restarts the members with empty data directories. Requires members that etcdmark started. */
   async clear(launcher?: readonly string[]): Promise<void> {
     await this.attempt(undefined, () => this.restart(() => this.target.data!.clear(launcher)));
   }
 
-  /** With a new connection, because the old one would wait before it tries again. */
+  /** Runs a restart and reconnects, because the old connection would back off before retrying. */
   private async restart(action: () => Promise<number>): Promise<number> {
     const startMs = await action();
     this.control.close();
@@ -171,7 +174,10 @@ export class SliceTarget {
     return clock.nowMs() - startMs;
   }
 
-  /** A full quota would stop the writes of all who use the cluster. */
+  /**
+   * Throws if the data would bring the database close to its quota. A full quota would block writes for every user of
+   * the cluster.
+   */
   private async assertRoom(moreBytes: number): Promise<void> {
     const status = await this.attempt(undefined, () => this.control.status({}));
     for (const { reading } of await this.attempt(undefined, () => countersOf(this.target, 'before the load'))) {
@@ -194,8 +200,8 @@ export class SliceTarget {
   }
 
   /**
-   * Prepares one slice. The function that it resolves with sends the slice from `startMs` on, which should be `SLICE_START_AFTER_MS`
-   * away. Both throw TargetFailure if the target does not serve them.
+   * Prepares one slice, and resolves with a function that runs it. That function's `startMs` should be
+   * `SLICE_START_AFTER_MS` in the future. Both throw TargetFailure if the target fails.
    */
   async prepare(
     loads: SliceLoads,
@@ -206,7 +212,7 @@ export class SliceTarget {
   ): Promise<(startMs: number, observer?: Observer) => Promise<Slice>> {
     const { target, control } = this;
     const keys = this.stored.get(profile.objects) ?? this.newKeys();
-    // Nothing undoes the writes to a running cluster.
+    // Writes to an external cluster cannot be rolled back, so its preload cannot be reused.
     const isUsedUp = target.data === undefined && mayWrite(profile) && this.stored.delete(profile.objects);
     const before = await this.attempt(loads, async () => {
       await loads.prepare(target, control, profile, seed, keys, streamsLists);
@@ -216,7 +222,7 @@ export class SliceTarget {
       this.attempt(loads, async () => {
         const compaction = compacts(profile) ? this.compact(loads, startMs + profile.warmup, signal) : undefined;
         const [compactionMs] = await Promise.all([compaction, loads.run(startMs)]);
-        // The side that is done first must not disturb the last turn of the other one.
+        // The side that finishes first must not disturb the other side's last turn.
         if (compaction === undefined)
           await pause(loads.clock, Math.max(0, startMs + measuredMs(profile) - loads.clock.nowMs()), signal);
         signal.throwIfAborted();
@@ -239,7 +245,7 @@ export class SliceTarget {
       });
   }
 
-  /** Ends the load with the compaction, and resolves with its duration. */
+  /** Compacts at `atMs`, stops the workload when the compaction finishes, and resolves with the compaction's duration. */
   private async compact(loads: SliceLoads, atMs: number, signal: AbortSignal): Promise<number> {
     const { clock } = loads;
     await pause(clock, Math.max(0, atMs - clock.nowMs()));
@@ -255,7 +261,7 @@ export class SliceTarget {
     }
   }
 
-  /** The keys of a large preload are read back only after its first slice. */
+  /** Checks a slice's consistency. The keys of a large preload are read back only after its first slice. */
   private async audit(
     profile: Profile,
     reports: Reports,
@@ -282,7 +288,7 @@ export class SliceTarget {
     );
   }
 
-  /** The sizes of the largest member's database after a compaction. */
+  /** Compacts, and returns the largest database size and size in use across the members. */
   compactedSizes(): Promise<Record<'dbInUseBytes' | 'dbSizeBytes', number | undefined>> {
     return this.attempt(undefined, async () => {
       // Pages count as free only after later commits, which another compaction forces.
@@ -300,7 +306,7 @@ export class SliceTarget {
       return await action();
     } catch (error) {
       if (loads?.isRunning === false) throw error;
-      // What a member said before it ended explains more than a lost connection.
+      // A member's last log output is more informative than a connection error.
       throw new TargetFailure(this.target.failure() ?? errorMessage(error));
     }
   }
@@ -337,7 +343,10 @@ export class SliceTarget {
     }
   }
 
-  /** Kills members that were started here, so that nothing waits for one that hangs. A running cluster must still be cleaned up. */
+  /**
+   * Kills members that etcdmark started, so that nothing waits for a hung one. An external cluster still needs its
+   * cleanup.
+   */
   interrupt(): void {
     const { faults, members } = this.target;
     if (faults === undefined) return;
@@ -345,7 +354,7 @@ export class SliceTarget {
     this.control.close();
   }
 
-  /** Stops the target, or deletes the keys of a cluster that goes on running. Returns what is left to do if that fails. */
+  /** Stops the target, or deletes the keys from an external cluster. Returns manual cleanup instructions if that fails. */
   async close(): Promise<string | undefined> {
     const isKept = this.target.kind === 'endpoints';
     const left = isKept ? await cleanUp(this.control, this.prefix, this.target.connection) : undefined;
@@ -355,7 +364,7 @@ export class SliceTarget {
   }
 }
 
-/** Parts of one profile share its objects. */
+/** Deduplicates profiles by their `objects`, which the parts of a split profile share. */
 function withOwnObjects(profiles: readonly Profile[]): Profile[] {
   return [...new Map(profiles.map((profile) => [profile.objects, profile])).values()];
 }

@@ -47,11 +47,11 @@ export interface Measured {
   readonly audit: Audit | undefined;
   readonly log: MemberLog;
   readonly seconds: RunSeries;
-  /** The load goes on, so there is no audit yet. */
+  /** True while the workload is still running, when there is no audit yet. */
   readonly isUnfinished?: boolean;
-  /** The time of day at which the profile started. */
+  /** The wall-clock time at which the profile started. */
   readonly wallStartMs: number;
-  /** From the start of the profile to the end of the last operation. */
+  /** Time from the start of the profile to the end of the last operation. */
   readonly elapsedMs: number;
   /** Why the run was stopped early; undefined if it was not. */
   readonly stopReason: string | undefined;
@@ -65,7 +65,7 @@ export function summarize(measured: Measured): RunParts {
   const partial = isUnfinished || stopReason !== undefined;
   const stalls = seconds.stalls(measured.wallStartMs);
   const elapsedS = Math.max(0, measured.elapsedMs / 1_000);
-  // An action on the cluster can take longer than the load.
+  // An action on the cluster can take longer than the workload.
   const drivenS = Math.max(0, Math.min(elapsedS, seconds.endS) - profile.warmup / 1_000);
   const measuredS = partial ? drivenS : Math.max(measuredMs(profile) / 1_000, drivenS);
   const planned = plannedLoad(loads, profile);
@@ -101,7 +101,7 @@ export function summarize(measured: Measured): RunParts {
     },
     generator,
     ...(warmup === undefined ? {} : { warmup }),
-    // Finding it takes seconds of CPU time, which would disturb the load.
+    // Steady-state detection takes seconds of CPU time, which would disturb a running workload.
     steadyState: isUnfinished
       ? { reached: null, fromS: null, text: 'the run was still in progress' }
       : judgeSteadyState(series, profile),
@@ -174,7 +174,7 @@ function errorTexts(loads: readonly LoadReport[]): string[] {
   return [...texts].map(([code, text]) => `${code}, first message: ${text}`);
 }
 
-/** The generators one by one, if each had a machine of its own. */
+/** Returns per-generator statistics, if the generators ran on remote hosts. */
 function eachGenerator({ loads, profile, remote }: Measured): Pick<GeneratorStats, 'startSkewMs' | 'each'> {
   if (remote === undefined) return {};
   const firstPhase = profile.warmup > 0 ? 1 : 0;
@@ -224,7 +224,7 @@ function profileInfo(profile: Profile): Run['profile'] {
 /** A steady state needs at least this many seconds of constant load. Source: assumed. */
 const LEAST_STEADY_SECONDS = 10;
 
-/** Finds when response times became steady in the longest phase of constant load. */
+/** Finds when latency stabilized in the longest constant-load phase. */
 export function judgeSteadyState(series: readonly SeriesPoint[], profile: Profile): NonNullable<Run['steadyState']> {
   const hold = longestHold(profile);
   if (hold === undefined) return { reached: null, fromS: null, text: 'this profile has no constant-load phase' };
@@ -248,7 +248,7 @@ export function judgeSteadyState(series: readonly SeriesPoint[], profile: Profil
   return { reached, fromS, text, total };
 }
 
-/** The totals of the steady seconds. */
+/** Totals the points of the steady-state interval. */
 function totalOf(points: readonly SeriesPoint[]): NonNullable<NonNullable<Run['steadyState']>['total']> {
   const completed = points.reduce((sum, point) => sum + Object.values(point.completed).reduce((a, b) => a + b, 0), 0);
   const durationS = sum(points, ({ spanS = 1 }) => spanS);

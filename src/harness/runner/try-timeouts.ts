@@ -1,4 +1,4 @@
-/** Tries a heartbeat interval and an election timeout on the bundled cluster, with the network and the disk of another one. */
+/** Tests a heartbeat interval and election timeout on the bundled cluster, simulating another cluster's network and disk. */
 import type { Clock } from '../../common/base/clock.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlClient } from '../cluster/control/index.ts';
@@ -12,10 +12,10 @@ export interface Timeouts {
 }
 
 export interface TrialConditions {
-  /** Round trip between members: its mean, and how much longer the slow ones take. */
+  /** The mean peer RTT. `jitterMs` is how much longer the slow round trips take. */
   readonly rttMs: number;
   readonly jitterMs: number;
-  /** A disk model by name or file. */
+  /** The name or file of a disk model. */
   readonly diskModel?: string | undefined;
   /** How long the cluster writes before its leader is killed. */
   readonly watchS: number;
@@ -54,7 +54,7 @@ export async function tryTimeouts(timeouts: Timeouts, conditions: TrialCondition
     }
     const falseElections = (await termOf(control)) - before;
     const leader = await leaderOf(target, control);
-    // Before the kill, which also waits until the process has ended.
+    // Read the clock first, because `kill` waits for the process to exit.
     const killedMs = clock.nowMs();
     await target.faults!.kill(leader.name);
     while (!(await write(control)) && clock.nowMs() < killedMs + GIVE_UP_MS) {

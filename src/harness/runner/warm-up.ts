@@ -1,6 +1,6 @@
 /**
- * Warms up members that were started for a load. Without this, a short run would measure mostly how V8 compiles the bundled server,
- * which takes the processors for the first half minute. etcd gets the same warm-up, so that the two can be compared.
+ * Warms up newly started members. Otherwise a short run would mostly measure V8 compiling the bundled server, which
+ * keeps the CPUs busy for the first 30 s. etcd gets the same warm-up, so that the results are comparable.
  */
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage } from '../../common/base/errors.ts';
@@ -11,7 +11,7 @@ import { runProfile } from './run-profile.ts';
 import { compactHistory } from './safety.ts';
 
 const PREFIX = '/etcdmark/warm-up';
-/** Six seconds make members no faster. */
+/** Warm-up duration. Six seconds made the members no faster. */
 const DURATION_S = 4;
 
 interface WarmUpOptions {
@@ -21,15 +21,15 @@ interface WarmUpOptions {
 }
 
 /**
- * Resolves when the members are warm and the keys of the warm-up are gone. It never rejects: the load that follows meets the same fault
- * and reports it. Returns what went wrong, for the log.
+ * Resolves when the members are warm and the warm-up keys are deleted. Never rejects, because the workload that follows
+ * hits the same fault and reports it. Returns any error message, for the log.
  */
 export async function warmUp(target: Target, options: WarmUpOptions): Promise<string | undefined> {
   const { clock, signal, warmUpS = DURATION_S } = options;
   const profile = frequentRequests(warmUpS);
   try {
     await runProfile({ profile, target, seed: 1, client: 'lean', prefix: PREFIX, workers: 1, clock, signal });
-    // The history of a backup is for the compaction under load.
+    // Keep a backup's history for the compaction under load.
     if (target.snapshot === undefined) await withControl(target.connection, compactHistory);
     return undefined;
   } catch (error) {
@@ -38,8 +38,8 @@ export async function warmUp(target: Target, options: WarmUpOptions): Promise<st
 }
 
 /**
- * The most frequent requests of kube-apiserver. There are few clients, because members then do the same as later under a low load. With
- * more clients they would handle many requests at once, and V8 would optimize other code.
+ * Builds a profile of the most frequent kube-apiserver requests. It uses few clients, so that members run the same code
+ * paths as later under low load. With more clients they would batch requests, and V8 would optimize different code.
  */
 function frequentRequests(durationS: number): Profile {
   const fewClients = { kind: 'closed', clients: 5 };

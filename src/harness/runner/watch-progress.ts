@@ -10,10 +10,16 @@ import { connectOptionsOf } from './generators.ts';
 
 /** Assumed: enough for a median. */
 const REQUESTS = 15;
-/** Assumed: a hundred times what a healthy etcd takes. A request that is still open counts with the time that it has waited. */
+/**
+ * Assumed: 100 times a healthy etcd's latency. A request that is still pending counts with the time it has waited so
+ * far.
+ */
 const MAX_WAIT_MS = 1_000;
 
-/** The median time from a progress request to its notification. Requests go one at a time, because a notification names no request. */
+/**
+ * Returns the median time from a progress request to its notification. Requests are sequential, because a notification
+ * does not identify its request.
+ */
 export async function timeWatchProgress(
   target: Target,
   control: ControlClient,

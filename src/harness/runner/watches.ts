@@ -1,4 +1,4 @@
-/** The watches of a run: which ones the profile opens, when they have caught up, and whether they delivered every event. */
+/** Plans a run's watches, waits for them to catch up, and verifies that they delivered every event. */
 import { getHeapStatistics } from 'node:v8';
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Clock } from '../../common/base/clock.ts';
@@ -17,10 +17,13 @@ import {
 } from '../workload/index.ts';
 import type { Generator, WatchConfig, WatchReport } from './worker/generator.ts';
 
-/** Source: measured, 2.3 kB stay in use for each of 20,000 watches. The rest is assumed, for opening them and for reports. */
+/** Measured: each of 20,000 watches retains 2.3 kB. The rest is an assumed allowance for opening watches and for reports. */
 const HEAP_BYTES_PER_WATCH = 4_096;
 
-/** One process holds all watches of a machine. Here it has the same heap limit as this one. Throws UsageError. */
+/**
+ * Throws UsageError if the watches would not fit in the heap. One process holds all watches of a host, and locally it
+ * has the same heap limit as this process.
+ */
 export function assertWatchesFit({ name, watches }: Profile, heapBytes = getHeapStatistics().heap_size_limit): void {
   const count = sum(watches, (group) => group.count);
   const neededBytes = count * HEAP_BYTES_PER_WATCH;
@@ -69,7 +72,10 @@ export function supportsProgress(version: string): boolean {
   return minor > 5;
 }
 
-/** Events may arrive this long after the last answer before they count as missing. Source: assumed, far above healthy delivery. A slow follower could take an hour. */
+/**
+ * Events may arrive this long after the last response before they count as missing. Source: assumed, far above healthy
+ * delivery times. Waiting for a slow follower could take an hour.
+ */
 const CATCH_UP_MS = 10_000;
 const CHECK_EVERY_MS = 100;
 
@@ -96,7 +102,7 @@ export async function caughtUpWatches(
   }
 }
 
-/** Unless it `isInterim`, watches that lag then catch up. */
+/** Collects the watch reports. A final (not interim) report also tells lagging watches to catch up. */
 export async function reportOfWatches(watchers: readonly Generator[], isInterim = false): Promise<WatchReport> {
   const reports = await Promise.all(watchers.map(async (one) => (await one.report({ isInterim })) as WatchReport));
   return {
@@ -106,7 +112,7 @@ export async function reportOfWatches(watchers: readonly Generator[], isInterim 
   };
 }
 
-/** The events of a watch, without the deletions that the server made itself when leases expired. */
+/** Counts a watch's events, excluding deletions caused by lease expiry. */
 function eventsOfWrites(
   { key, events, deletions = 0 }: WatchReport['watches'][number],
   ledgers: readonly LedgerReport[],
@@ -119,7 +125,10 @@ function eventsOfWrites(
   return events - Math.max(0, deletions - sum(shelves, (shelf) => shelf.deletions));
 }
 
-/** How many events a watch must deliver: all acknowledged writes, and at most the unanswered ones in addition. */
+/**
+ * Returns bounds on a watch's event count: at least all acknowledged writes, and at most those plus the writes without
+ * a response.
+ */
 function expectedEvents(
   ledgers: readonly LedgerReport[],
   { spaces }: Keyspace,
@@ -155,7 +164,7 @@ interface WatchAudit {
   readonly gaps: number;
   readonly disorders: number;
   readonly violations: readonly string[];
-  /** The violations of watches that were only behind when the wait for them ended. */
+  /** The subset of `violations` where a watch was merely still behind when the wait ended. */
   readonly late: readonly string[];
 }
 

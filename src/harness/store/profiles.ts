@@ -1,4 +1,4 @@
-/** The profiles of a failed gate, for `go tool pprof`. */
+/** Saves the pprof profiles of a failed gate, for `go tool pprof`. */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +6,10 @@ import { errorMessage } from '../../common/base/errors.ts';
 import { SIDES, type Explanation, type Side } from '../results/gate.ts';
 import { writeNewFile } from './new-file.ts';
 
-/** Without a directory, they go to a new temporary one. One that takes no file costs only the profiles, and not the result of the gate. */
+/**
+ * Writes the profiles to `directory`, or to a new temporary one. A write failure loses only the profiles, not the gate
+ * result.
+ */
 export async function storeProfiles(
   { explanation, files }: { explanation: Explanation; files?: Readonly<Record<Side, Uint8Array>> },
   directory: string | undefined,

@@ -1,4 +1,7 @@
-/** Models of what kube-apiserver does by itself: renew its masterlease, compact, read the database size, check the health. */
+/**
+ * Models of kube-apiserver's background requests: masterlease renewal, compaction, database size polling and health
+ * checks.
+ */
 import { CompareResult, CompareTarget } from '../../common/api/index.ts';
 import { bytesFrom } from '../../common/base/bytes.ts';
 import { grantCall } from './lease-model.ts';
@@ -31,7 +34,7 @@ export const masterleaseModel = objectModel({
 /** Source: recorded from kube-apiserver 1.34.4, which renews every ten seconds. */
 const MASTERLEASE_TTL_S = 15;
 
-/** Source: recorded from kube-apiserver 1.34.4, in this order. */
+/** Sends the requests of a masterlease renewal, in the order recorded from kube-apiserver 1.34.4. */
 function renewMasterlease({ keyspace }: ModelContext, subject: Subject): Script {
   const { space, key } = subject;
   const slot: LeaseSlot = { id: undefined, failed: false };
@@ -55,9 +58,9 @@ function grantInto(slot: LeaseSlot): Script {
 }
 
 /**
- * Several apiservers take turns: a Txn on the version of a common key decides which one compacts. It compacts to the revision
- * of the previous round, so that the history of one interval remains. The key is under the profile's own prefix, because the
- * load must not disturb the compaction of a real cluster.
+ * API servers take turns: a Txn on the version of a shared key decides which one compacts. The winner compacts to the
+ * previous round's revision, which keeps one interval of history. The key is under the profile's own prefix, so that
+ * the workload does not disturb a real cluster's compaction.
  */
 export const compactModel = clusterModel({
   name: 'compact',

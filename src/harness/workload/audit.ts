@@ -1,19 +1,19 @@
 /**
- * The audit of keys after the load: compares the keys in the cluster with the acknowledged writes. A write without an answer
- * may or may not have happened, so both outcomes are accepted.
+ * Verifies keys after the workload, by comparing the cluster's contents with the acknowledged writes. A write without a
+ * response may or may not have been applied, so both outcomes are accepted.
  */
 import type { ByteString } from '../../common/base/bytes.ts';
 import { type LedgerEntry, type LedgerReport, PAGE_OBJECTS, entriesOf, entryOf } from './ledger.ts';
 
-/** A key that the cluster holds after the load. */
+/** A key that the cluster holds after the workload. */
 export interface FoundKey {
   readonly key: ByteString;
-  /** The object that it belongs to; undefined if it belongs to no object of the profile. */
+  /** The object that the key belongs to. Undefined if it matches no object in the profile. */
   readonly place: { readonly space: number; readonly object: number } | undefined;
   readonly modRevision: number;
   readonly version: number;
   readonly lease: bigint;
-  /** Whether the value is one that a generator wrote, without damage. */
+  /** Whether the value is exactly one that a generator wrote. */
   readonly intact: boolean;
 }
 
@@ -22,7 +22,7 @@ interface AuditResult {
   lostWrites: number;
   doubledWrites: number;
   damagedValues: number;
-  /** Keys that are bound to another lease than the one they were written with. */
+  /** Number of keys that are attached to a different lease than they were written with. */
   wrongLeases: number;
   /** The first violations, one line each. */
   readonly violations: string[];
@@ -45,7 +45,7 @@ export class KeyAudit {
     violations: [],
   };
 
-  /** One ledger per generator. All writes of an object are in the same ledger. */
+  /** Takes one ledger per generator. All writes to an object are in the same ledger. */
   constructor(ledgers: readonly LedgerReport[], keyOf: (space: number, object: number) => ByteString) {
     this.ledgers = ledgers;
     this.keyOf = keyOf;
@@ -57,7 +57,10 @@ export class KeyAudit {
     if (key.place !== undefined) this.seen.add(key.place.space, key.place.object);
   }
 
-  /** `atMs` (CLOCK_MONOTONIC): when the keys were read. Keys whose lease can have expired by then may be missing. */
+  /**
+   * Checks for missing keys. `atMs` (CLOCK_MONOTONIC) is when the keys were read. Keys whose lease may have expired by
+   * then can be missing.
+   */
   finish(atMs: number): AuditResult {
     const { result, seen } = this;
     for (const ledger of this.ledgers) {
@@ -75,7 +78,7 @@ export class KeyAudit {
     return result;
   }
 
-  /** A new leader renews all leases, so a key can outlive the time at which the ledger forgot it. */
+  /** Whether the ledger may have dropped this key as expired. A new leader renews all leases, so the key can still exist. */
   private isExpiring({ place, lease }: FoundKey): boolean {
     if (place === undefined || lease === 0n) return false;
     return this.ledgers.some(({ shelves }) => place.object < (shelves[place.space]?.expiredBelow ?? 0));
@@ -91,7 +94,7 @@ export class KeyAudit {
   }
 }
 
-/** The objects that were found, one byte each. */
+/** The set of objects that were found, stored as one byte each. */
 class SeenObjects {
   private readonly spaces: Map<number, Uint8Array>[] = [];
 

@@ -1,4 +1,7 @@
-/** Turns a profile as it is written into the one that runs: with its includes, for a cluster size, stretched, scaled, checked. */
+/**
+ * Turns a parsed profile into a runnable one: resolves includes, applies the cluster size, stretches, scales and
+ * validates it.
+ */
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { PODS_PER_NODE } from './kubernetes.ts';
@@ -11,16 +14,15 @@ import { mapDefined } from '../../common/base/defined.ts';
 
 const DEEPEST_INCLUDE = 8;
 
-/** Returns a profile by its name. */
 type ProfileLookup = (name: string) => Profile | undefined;
 
-/** Replaces the size of the simulated cluster. */
+/** Overrides the size of the simulated cluster. */
 export interface ClusterSize {
   readonly nodes?: number | undefined;
   readonly pods?: number | undefined;
 }
 
-/** The profile with everything that it includes. Throws UsageError if the result is not consistent. */
+/** Resolves a profile's includes and applies the cluster size. Throws UsageError if the result is inconsistent. */
 export function composeProfile(profile: Profile, lookup: ProfileLookup, size: ClusterSize = {}): Profile {
   const composed = compose(profile, lookup, [profile.name], size);
   checkProfile(composed);
@@ -62,10 +64,10 @@ export function scalesBy(profile: Profile, lookup: ProfileLookup): ReadonlySet<'
   return found;
 }
 
-/** Multiplies everything that is `per` node or pod by their number. */
+/** Multiplies every rate and count marked `per` node or pod by the number of nodes or pods. */
 function applyClusterSize(profile: Profile, size: ClusterSize): Profile {
   const { nodes, pods } = profile.cluster;
-  // A profile that gives no number of nodes has no proportion of its own.
+  // A profile without a node count has no pods-per-node ratio of its own.
   const podsPerNode = nodes > 1 ? pods / nodes : PODS_PER_NODE;
   const podsOfNodes = size.nodes === undefined ? pods : scaleCount(size.nodes, podsPerNode);
   const cluster = { nodes: size.nodes ?? nodes, pods: size.pods ?? podsOfNodes };
@@ -94,7 +96,7 @@ function withSystem(profile: Profile): Profile {
   }, profile);
 }
 
-/** Sets the rates and the numbers of objects that follow from the fields of a source. Without phases, the load is one round. */
+/** Derives rates and object counts for round-based sources. A profile without phases runs for one round. */
 function withRounds(profile: Profile): Profile {
   const objects = { ...profile.objects };
   let roundMs = profile.pipelines?.jobMs ?? 0;
@@ -138,7 +140,7 @@ function merge(including: Profile, part: Profile): Profile {
     }
     objects[name] = object;
   }
-  // Several profiles have the health check of kube-apiserver, and a cluster has it once.
+  // Several profiles include the kube-apiserver health check, but a cluster runs it only once.
   const isNew = (source: Source): boolean =>
     'object' in source || !including.sources.some(({ name, model }) => name === source.name && model === source.model);
   return {
@@ -188,7 +190,7 @@ export function stretchProfile(profile: Profile, durationMs: number): Profile {
   const isRound = profile.pipelines !== undefined || profile.sources.some(hasRounds);
   return {
     ...profile,
-    // A round can take hours, and its share of the warm-up would be none.
+    // A round can take hours, so a proportional warm-up would shrink to nothing.
     warmup: Math.min(profile.warmup, isRound ? durationMs : profile.warmup * factor),
     phases: profile.phases.map((phase) => ({ ...phase, duration: phase.duration * factor })),
     ...shortenJobs(profile, factor),
@@ -200,12 +202,12 @@ export function stretchProfile(profile: Profile, durationMs: number): Profile {
   };
 }
 
-/** The duration of all phases, without the warm-up. */
+/** The total duration of the phases, excluding the warm-up. */
 export function measuredMs(profile: Profile): number {
   return profile.phases.reduce((sum, phase) => sum + phase.duration, 0);
 }
 
-/** Each phase with its time, counted from the start of the warm-up. */
+/** Returns the phases with their start and end times, relative to the start of the warm-up. */
 export function timedPhases({ warmup, phases }: Profile): (Phase & { startMs: number; endMs: number })[] {
   let atMs = warmup;
   return phases.map((phase) => ({ ...phase, startMs: atMs, endMs: (atMs += phase.duration) }));
@@ -249,7 +251,7 @@ function scaleCount(count: number, factor: number): number {
   return count === 0 ? 0 : Math.max(1, Math.round(count * factor));
 }
 
-/** The profile after stretching and scaling. Throws UsageError if a rate is too high for any generator. */
+/** Applies the duration and rate scale to a profile. Throws UsageError if a rate is too high for any generator. */
 export function fitProfile(
   profile: Profile,
   { durationS, rateScale }: { readonly durationS?: number | undefined; readonly rateScale?: number | undefined },
@@ -265,7 +267,10 @@ export function fitProfile(
 /** Source: kube-apiserver, --etcd-compaction-interval. */
 const COMPACT_EVERY_MS = 300_000;
 
-/** A profile of a minute needs no compaction, but over hours its history would fill the quota. One with actions may want that. */
+/**
+ * Adds periodic compaction, without which hours of history would fill the quota. Profiles with actions are left alone,
+ * because they may fill it on purpose.
+ */
 function withCompactor(profile: Profile): Profile {
   if (profile.actions.length > 0 || profile.sources.some(({ model }) => model === 'compact')) return profile;
   const arrivals = { kind: 'constant', rate: 1_000 / COMPACT_EVERY_MS } as const;
@@ -275,7 +280,7 @@ function withCompactor(profile: Profile): Profile {
   };
 }
 
-/** `user` names the source or watch at `path`. */
+/** Looks up an object definition, or throws. `user` describes the referring source or watch at `path`, for the error. */
 type KindLookup = (user: string, object: string, path: readonly PropertyKey[]) => ObjectKind;
 
 function kindLookup(profile: Profile): KindLookup {
@@ -321,7 +326,7 @@ function checkProfile(profile: Profile): void {
         `${profile.name}: watch "${watch.name}" with scope one needs a count above 0 for object "${watch.object}"`,
       );
     }
-    // What is older than the preload may be compacted, or belong to somebody else.
+    // Revisions before the preload may be compacted, or belong to another client.
     const preloaded = preloadedObjects(profile);
     if ((watch.behind ?? 0) > preloaded) {
       throw new MistakeError(
@@ -334,7 +339,7 @@ function checkProfile(profile: Profile): void {
 
 const MOST_PER_S = INPUT_LIMITS.rate.most;
 
-/** Throws UsageError for rates that no generator can send. Even planning such a load would take too long. */
+/** Throws UsageError for rates that no generator can send. Even planning such a workload would take too long. */
 function checkRates(profile: Profile): void {
   const highest = Math.max(...profile.phases.map(endsOf).flatMap(({ from, to }) => [from, to]));
   for (const { name, arrivals, pace } of profile.sources) {
@@ -358,7 +363,7 @@ function checkNames(profile: Profile, key: 'phases' | 'sources' | 'watches'): vo
     );
 }
 
-/** After the load nothing would measure the effect of an action. */
+/** Rejects actions after the last phase, whose effect nothing would measure. */
 function checkActions(profile: Profile): void {
   const endMs = measuredMs(profile);
   const late = profile.actions.find(({ at }) => at >= endMs);

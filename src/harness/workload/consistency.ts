@@ -1,23 +1,23 @@
-/** Consistency checks while the load runs: the revisions of answers, and the events of watches. */
+/** Online consistency checks for response revisions and watch events. */
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { Call } from './model.ts';
 
-/** Each checker keeps only its first violations as text. */
+/** Each checker keeps the text of only this many violations. */
 const MOST_LINES = 5;
 
 /**
- * Checks that revisions are linearizable: a request that was sent after an answer must not see an older state than that
- * answer, and a write must get a revision of its own above it.
+ * Checks that revisions are linearizable: a request sent after a response must not see an older revision than that
+ * response, and a write must get a higher one.
  */
 export class RevisionChecker {
-  /** The highest revision answered so far. */
+  /** The highest revision in any response so far. */
   highest = 0;
   regressions = 0;
   readonly violations: string[] = [];
 
   /** `highestAtSend`: the value of `highest` when the request was sent. */
   answered(method: Call['method'], revision: number, wrote: boolean, highestAtSend: number): void {
-    // Other methods are answered from the state of one member and may be behind.
+    // Other methods are served from one member's local state, which may be stale.
     if (method !== 'put' && method !== 'txn' && method !== 'range') return;
     if (revision < highestAtSend || (wrote && revision === highestAtSend)) {
       this.regressions++;
@@ -30,7 +30,7 @@ export class RevisionChecker {
   }
 }
 
-/** The part of a watch event that is checked. */
+/** The watch event fields that are checked. */
 export interface WatchedEvent {
   readonly kind: 'put' | 'delete';
   readonly key: ByteString;
@@ -41,9 +41,9 @@ export interface WatchedEvent {
   readonly prevModRevision: number;
 }
 
-/** Deleted keys that are remembered, to find missing and late events if they are created again. Source: assumed. */
+/** How many deleted keys are remembered, to detect missing and late events if they are recreated. Source: assumed. */
 const MOST_DELETED = 10_000;
-/** About 50 MB. Beyond it the check by key begins anew; the final count of events still finds every gap. */
+/** Caps the per-key state at about 50 MB. Beyond this, the state is reset. The final event count still detects every gap. */
 const MOST_KEYS = 250_000;
 
 /**
@@ -61,11 +61,11 @@ export class WatchChecker {
   private settledRevision: number;
   private readonly keys: Map<ByteString, { modRevision: number; version: number }> | undefined;
   private readonly name: string;
-  /** A ring buffer. */
+  /** Ring buffer of recently deleted keys. */
   private readonly deleted: ByteString[] = [];
   private nextDeleted = 0;
 
-  /** `byKey`: remember the last version of every key, which finds missing events at once. */
+  /** With `byKey`, the last version of every key is tracked, which detects missing events immediately. */
   constructor(name: string, startRevision: number, byKey: boolean) {
     this.name = name;
     this.lastRevision = startRevision;

@@ -1,11 +1,12 @@
 /**
- * What Kubernetes' controllers are made of, in simulated time: a client with a rate limit, a work queue, and a recorder of events.
+ * Building blocks of Kubernetes controllers, in simulated time: a rate-limited client, a work queue and an event
+ * recorder.
  *
  * Source: client-go 0.34, in util/flowcontrol, util/workqueue and tools/record.
  */
 import TinyQueue from 'tinyqueue';
 
-/** Yields each time at which it wants to go on. */
+/** A simulated coroutine, which yields the time at which it should resume. */
 export type Task<Result = void> = Generator<number, Result, void>;
 
 export class SimulatedTime {
@@ -24,7 +25,7 @@ export class SimulatedTime {
     this.at(this.nowMs, step);
   }
 
-  /** Returns when nothing is left to do. */
+  /** Runs the simulation until no actions remain. */
   run(): void {
     while (this.due.size > 0) {
       this.nowMs = this.due.nextMs;
@@ -33,10 +34,10 @@ export class SimulatedTime {
   }
 }
 
-/** Sends a request, and returns when its answer comes. */
+/** Sends a simulated request, and returns the time of its response. */
 export type Client = () => number;
 
-/** A token bucket. Requests get their tokens in the order in which they ask. */
+/** Creates a client with a token bucket rate limiter. Requests get tokens in FIFO order. */
 export function limitedClient(time: SimulatedTime, qps: number, burst: number, requestMs: number): Client {
   let fullAtMs = 0;
   return () => {
@@ -46,8 +47,8 @@ export function limitedClient(time: SimulatedTime, qps: number, burst: number, r
 }
 
 /**
- * Returns the function that asks for an item to be synced. An item waits only once however often it is asked for, so a controller that
- * is behind writes fewer statuses.
+ * Creates a work queue, and returns its enqueue function. Items are deduplicated, so a controller that is behind writes
+ * fewer status updates.
  */
 export function workQueue<Item>(
   time: SimulatedTime,
@@ -79,9 +80,9 @@ export function workQueue<Item>(
   };
 }
 
-/** A recorder drops events when this many wait. Source: maxQueuedEvents. */
+/** An event recorder drops events when this many are queued. Source: maxQueuedEvents. */
 const MOST_QUEUED_EVENTS = 1_000;
-/** It writes this many about one object, and then one for each period. Source: defaultSpamBurst and defaultSpamQPS. */
+/** The spam filter allows this many events per object, then one per period. Source: defaultSpamBurst and defaultSpamQPS. */
 const SPAM_BURST_EVENTS = 25;
 const SPAM_PERIOD_MS = 300_000;
 
@@ -110,7 +111,7 @@ export function eventRecorder(time: SimulatedTime, client: Client, write: () => 
   };
 }
 
-/** `shift` of a long array moves all of it. */
+/** A FIFO queue that avoids Array.shift, which moves every element of a long array. */
 class Fifo<Item> {
   private leaving: Item[] = [];
   private coming: Item[] = [];

@@ -1,4 +1,4 @@
-/** What a run would send, for --dry-run. */
+/** Estimates what a run would send, for --dry-run. */
 import { z } from 'zod';
 import { fitProfile, measuredMs, preloadedObjects } from './compose.ts';
 import { asPods } from './jobs-model.ts';
@@ -11,7 +11,10 @@ import { rehearsal, valueBytes } from './rehearsal.ts';
 
 const number = z.number();
 
-/** Of the whole run, without retries after conflicts. A closed loop has its clients instead, because its rate depends on the answers. */
+/**
+ * Totals for one source over the whole run, excluding conflict retries. A closed loop reports its clients instead,
+ * because its rate depends on latency.
+ */
 const SourceSchema = z
   .looseObject({ operations: number, requests: number, requestsPerS: number, writtenBytes: number, clients: number })
   .partial()
@@ -24,10 +27,10 @@ export const DryRunSchema = z.object({
   preloadedKeys: number,
   preloadedBytes: number,
   watches: number,
-  /** The classes of requests, as thresholds name them: `operations.CLASS.responseMs.p99`. */
+  /** The request classes, as used in thresholds: `operations.CLASS.responseMs.p99`. */
   classes: z.string().array().default([]),
   sources: SourceSchema.array(),
-  /** What is done to the members. `atS` counts from the end of the warm-up. */
+  /** Actions on the members. `atS` is relative to the end of the warm-up. */
   actions: z.looseObject({ atS: number, do: z.string(), forS: number }).array().default([]),
   leavesOut: z.string().optional(),
   ...PaceSchema.shape,
@@ -41,10 +44,13 @@ interface DryRunOptions {
   readonly rateScale?: number | undefined;
 }
 
-/** A longer load is estimated from its first requests, and a larger preload from its first objects. */
+/** Sample size. A longer workload is extrapolated from its first requests, and a larger preload from its first objects. */
 const MOST_SAMPLED = 60_000;
 
-/** A closed loop has no schedule, so only its classes of requests are looked for. Assumed: enough to meet one of a hundred. */
+/**
+ * A closed loop has no schedule, so it is simulated only to find its request classes. Assumed: enough to find a class
+ * with a 1% share.
+ */
 const CLOSED_LOOP_OPERATIONS = 500;
 
 export function dryRun(options: DryRunOptions): DryRun {
@@ -73,7 +79,7 @@ export function dryRun(options: DryRunOptions): DryRun {
   };
 }
 
-/** A sentence about the sources that start nothing in the measured time. Undefined if there are none. */
+/** Returns a warning about sources that start no operation in the measurement period, or undefined if there are none. */
 export function silentSourcesText(options: DryRunOptions): string | undefined {
   const profile = fitProfile(options.profile, options);
   const names = profile.sources.flatMap((source) => {
@@ -128,9 +134,9 @@ function simulate(
 
 function estimateLoad(profile: Profile, keyspace: Keyspace, seed: number, classes: Set<string>): DryRun['sources'] {
   const { sums, isWhole } = simulate(profile, keyspace, seed, classes, MOST_SAMPLED);
-  // Each source alone, because a rare one may not occur among the first requests of all.
+  // Simulate each source separately, because a low-rate source may not appear among the first requests overall.
   const extrapolated = (given: Source): Sums => {
-    // The first operations of these two are not like the later ones.
+    // The first operations of jobs and rollouts are not representative of the later ones.
     const source = given.model === 'jobs' ? asPods(given) : given;
     const round = recordOf(source).starts?.(source).perArrival;
     const mostRequests = MOST_SAMPLED / profile.sources.length;

@@ -1,10 +1,10 @@
 /**
- * The load as data: a profile and a seed give the same operations at the same times, and each operation is a script of exact
- * requests, as kube-apiserver sends them. Nothing here sends a request or reads a clock.
+ * Workloads as data. A profile and a seed always produce the same operations at the same times, and each operation is a
+ * script of the exact requests that kube-apiserver sends. Nothing here sends a request or reads a clock.
  *
- * The usual order: `parseProfile`, then `composeProfile` for its includes, then `planOperations`. For each operation, `modelOf`
- * its source gives a script: send what the script returns, and pass the answer back to it. `newLedger` records acknowledged
- * writes. `KeyAudit`, `WatchChecker` and `RevisionChecker` check whether the cluster kept them.
+ * Typical use: call `parseProfile`, then `composeProfile` to resolve includes, then `planOperations`. For each
+ * operation, `modelOf` creates a script: send the requests that it returns, and pass the responses back. `newLedger`
+ * records acknowledged writes. `KeyAudit`, `WatchChecker` and `RevisionChecker` verify that the cluster kept them.
  */
 export { KeyAudit, MOST_VIOLATION_LINES } from './audit.ts';
 export type { FoundKey } from './audit.ts';

@@ -1,6 +1,6 @@
 /**
- * The model `jobs`: a number of Jobs at a time, in the steady state from the first second. They exist before the load, and each one that
- * ends is replaced. So a run of seconds has the rates of jobs that take hours.
+ * The `jobs` model: a fixed number of concurrent Jobs, in steady state from the first second. The Jobs are preloaded,
+ * and each finished Job is replaced, so a run of a few seconds has the request rates of jobs that take hours.
  */
 import { z } from 'zod';
 import { countUpTo, KUBELET_WRITES, KubeletSchema, QpsSchema } from './kubernetes.ts';
@@ -11,45 +11,48 @@ import { DurationSchema } from './quantities.ts';
 import { NameSchema, valueSize } from './schema.ts';
 
 /**
- * Requests of the Job controller for one Job: the pod, the removal of its finalizer, three statuses and two events. Source:
- * pkg/controller/job of Kubernetes 1.34; `npm run bench -- control-plane` checks the time that follows from it.
+ * Job controller requests per Job: the pod, the finalizer removal, three status updates and two events. Source:
+ * pkg/controller/job in Kubernetes 1.34. `npm run bench -- control-plane` verifies the resulting timing.
  */
 export const REQUESTS_PER_JOB = 7;
-/** SuccessfulCreate, Scheduled and Completed. Source: as above. */
+/** The events SuccessfulCreate, Scheduled and Completed. Source: as above. */
 const CONTROL_PLANE_EVENTS = 3;
-/** Source: the most pods that Kubernetes supports. */
+/** Source: the maximum number of pods that Kubernetes supports. */
 const MOST_JOBS = 150_000;
-/** Source: assumed; a run of more would not fit into one object. */
+/** Source: assumed. A run with more tasks would not fit in one object. */
 const MOST_TASKS = 10_000;
 /** Source: assumed; a pod with more containers would hardly fit into one object. */
 const MAX_STEPS = 200;
 
 const fields = {
-  /** The kind of the Jobs. `object` is that of their pods. */
+  /** The profile object for the Jobs. `object` is the one for their pods. */
   ownerObject: NameSchema,
   eventObject: NameSchema,
   eventLease: SharedLeaseSchema,
-  /** How many run at a time. */
+  /** Number of concurrent jobs. */
   jobs: countUpTo(MOST_JOBS),
-  /** From the creation of a Job to its deletion. */
+  /** Time from a Job's creation to its deletion. */
   jobDuration: DurationSchema.refine((ms) => ms >= 1_000, { error: 'the job duration must be at least 1s' }),
-  /** The rate limit of the Job controller. Without it, jobs never wait for the controller. */
+  /** The Job controller's rate limit. If unset, jobs never wait for the controller. */
   controllerQps: QpsSchema.optional(),
   bindAfter: DurationSchema,
   statusEvery: DurationSchema,
   kubelet: KubeletSchema,
-  /** What runs the jobs. `pods`: each is a Job with one pod. `composeProfile` turns the other two into plain sources. */
+  /**
+   * The CI system. With `pods`, each job is a Job with one pod. `composeProfile` expands the other two into plain
+   * sources.
+   */
   system: z.enum(['pods', 'tekton', 'argo']).optional(),
   tasks: countUpTo(MOST_TASKS).optional(),
   /** Steps of each Tekton task. Unless `podSize` is set, they also replace the size of `object`. */
   steps: countUpTo(MAX_STEPS).optional(),
-  /** Of a PipelineRun or a Workflow. */
+  /** Size of a PipelineRun or Workflow. */
   runSize: valueSize.optional(),
-  /** Of a TaskRun or a WorkflowTaskResult. */
+  /** Size of a TaskRun or WorkflowTaskResult. */
   taskSize: valueSize.optional(),
-  /** The size of a finished pod of a pipeline, in place of the size of `object`. */
+  /** Size of a finished pipeline pod. Overrides the size of `object`. */
   podSize: valueSize.optional(),
-  /** From the end of a run to its deletion. */
+  /** How long a finished run is kept before it is deleted. */
   keepFinished: z.preprocess(keptTime, DurationSchema).optional(),
 };
 
@@ -84,7 +87,8 @@ export const jobsModel = roundModel({
     return (operation) => {
       const { object, atMs, leftMs } = operation;
       const next = podParts(context, pods, leases, { ...operation, object: source.jobs + object });
-      // Each of the first operations ends a job that existed before. Later jobs are ended by the operation that started them.
+      // Each of the first operations also finishes one preloaded job. Later jobs are finished by the operation that started
+      // them.
       const before =
         object < source.jobs ? podParts(context, pods, leases, { ...operation, atMs: atMs - lifeMs }).end : [];
       return sequence([...before.map((part) => ({ ...part, afterMs: 0 })), ...next.start, ...next.end], leftMs);
@@ -106,12 +110,15 @@ function systemMistake(source: JobsSource): string | undefined {
   return kubelet === 'real' ? undefined : `${system} is modeled only with real kubelets: remove the kubelet setting`;
 }
 
-/** With the wait for the controller. Source: Little's law. */
+/** Returns a job's lifetime, including the wait for the Job controller. Source: Little's law. */
 export function jobLifeMs({ jobs, jobDuration, controllerQps = Infinity }: JobsSource): number {
   return Math.max(jobDuration, (1_000 * jobs * REQUESTS_PER_JOB) / controllerQps);
 }
 
-/** The same jobs at the same rate, without those that exist before. If the rate was scaled, they end sooner, so that as many run. */
+/**
+ * Converts the source to a `pod` source with the same rate and no preloaded jobs. If the rate was scaled, the job
+ * duration is adjusted to keep the concurrency.
+ */
 export function asPods(source: JobsSource): PodSource {
   const { name, object, arrivals, pace, ownerObject, eventObject, eventLease, bindAfter, statusEvery } = source;
   const { startStatuses, startEvents } = KUBELET_WRITES[source.kubelet];
@@ -121,7 +128,7 @@ export function asPods(source: JobsSource): PodSource {
   return withLifeMs(pods, (1_000 * source.jobs) / arrivals.rate);
 }
 
-/** Zero needs no unit. Runs that stay for ever have no steady state to plan for. */
+/** Accepts 0 without a unit, and rejects "forever", because runs that are never deleted have no steady state to plan for. */
 function keptTime(typed: unknown, context: z.RefinementCtx): unknown {
   if (typeof typed === 'string' && /^(never|forever|always)$/i.test(typed)) {
     context.addIssue({

@@ -4,32 +4,35 @@ import { assert } from '../../common/base/errors.ts';
 import type { ObjectKind } from './schema.ts';
 import { type Values, mix, valuesOf } from './value.ts';
 
-/** kube-apiserver's metrics use these verbs. `revision` is a read of only the current revision, `list-keys` a list without values. */
+/**
+ * Verbs as in kube-apiserver's metrics. `revision` reads only the current revision, and `list-keys` is a list without
+ * values.
+ */
 const VERBS = ['create', 'update', 'delete', 'get', 'list', 'list-keys', 'count', 'revision'] as const;
 type Verb = (typeof VERBS)[number];
 
 /** The keys and values of one kind of object. */
 export interface ObjectSpace {
-  /** Its index in `Keyspace.spaces`. */
+  /** The index of this space in `Keyspace.spaces`. */
   readonly number: number;
   readonly name: string;
   readonly kind: ObjectKind;
   readonly values: Values;
   /** The prefix of all keys of the resource, such as `<prefix>/pods/`. */
   readonly resourcePrefix: ByteString;
-  /** The names of its requests in reports: verb and resource, such as `create pods`. */
+  /** The request class names used in reports: verb and resource, such as `create pods`. */
   readonly classes: Readonly<Record<Verb, string>>;
-  /** The key of an object by its number. */
+  /** Returns the key of an object number. */
   keyOf(object: number): ByteString;
   /** Creates an encoder for these keys, which is faster than `keyOf`. */
   newKey(): ObjectKey;
-  /** The object that has this key; undefined if none has. */
+  /** Returns the object number of a key, or undefined if no object has this key. */
   objectOf(key: ByteString): number | undefined;
 }
 
 export interface Keyspace {
   readonly prefix: ByteString;
-  /** One per kind of object of the profile. */
+  /** One space per entry in the profile's `objects`. */
   readonly objects: readonly ObjectSpace[];
   /** `objects` and the spaces with padded keys, indexed by their number. */
   readonly spaces: readonly ObjectSpace[];
@@ -47,10 +50,10 @@ interface KeyspaceProfile {
   }[];
 }
 
-/** About 20 MB of strings. */
+/** Caps the key cache at about 20 MB of strings. */
 const MOST_KEPT_KEYS = 200_000;
 
-/** `prefix` has no slash at the end, such as `/etcdmark/registry`. */
+/** Builds a profile's keyspace. `prefix` has no trailing slash, such as `/etcdmark/registry`. */
 export function keyspaceOf(profile: KeyspaceProfile, prefix: ByteString, seed: number): Keyspace {
   const objects = Object.entries(profile.objects).map(([name, kind], number) =>
     objectSpace(number, name, kind, prefix, seed),
@@ -83,7 +86,7 @@ export function keyspaceOf(profile: KeyspaceProfile, prefix: ByteString, seed: n
 function objectSpace(number: number, name: string, kind: ObjectKind, prefix: ByteString, seed: number): ObjectSpace {
   const own = mix(seed, hashText(name));
   const resourcePrefix = `${prefix}/${kind.resource}/`;
-  // The start of all keys of a namespace. The name of the kind separates two kinds of the same resource.
+  // The key prefix of each namespace. It includes the object name, to separate objects that share a resource type.
   const openings = new Map<number, Uint8Array>();
   const openingIn = (namespace: number): Uint8Array => {
     const known = openings.get(namespace);
@@ -96,11 +99,11 @@ function objectSpace(number: number, name: string, kind: ObjectKind, prefix: Byt
   const format: KeyFormat = {
     openingOf: (object) => (kind.namespaces === 0 ? withoutNamespace : openingIn(mix(own, object) % kind.namespaces)),
     leastDigits: 1,
-    // As long as the suffix of a pod that a ReplicaSet creates.
+    // The suffix is similar in length to that of a pod created by a ReplicaSet.
     suffixOf: (object) => mix(own ^ 0x2545f491, object),
   };
   const makeKey = keyText(format);
-  // Objects that are used repeatedly keep their string.
+  // Cache the keys of objects that are used repeatedly.
   const keys: ByteString[] = [];
   const keyOf = (object: number): ByteString =>
     object < kind.count && object < MOST_KEPT_KEYS ? (keys[object] ??= makeKey(object)) : makeKey(object);
@@ -110,7 +113,7 @@ function objectSpace(number: number, name: string, kind: ObjectKind, prefix: Byt
     kind,
     values: valuesOf(kind, own),
     resourcePrefix,
-    // Created once, because a string that is built per request must also be hashed per request.
+    // Build these once, because a string built per request would also be hashed per request.
     classes: Object.fromEntries(VERBS.map((verb) => [verb, `${verb} ${kind.resource}`])) as Record<Verb, string>,
     keyOf,
     newKey: () => new ObjectKey(format),
@@ -120,7 +123,7 @@ function objectSpace(number: number, name: string, kind: ObjectKind, prefix: Byt
 
 function keyText(format: KeyFormat): (object: number) => ByteString {
   const key = new ObjectKey(format);
-  // One buffer for all keys, because allocating one for each would take most of the time.
+  // Reuse one buffer for all keys, because allocation would otherwise dominate.
   let bytes = new Uint8Array(0);
   return (object) => {
     key.of(object);
@@ -141,7 +144,7 @@ function paddedKeys(
   return { keyOf, newKey: () => new ObjectKey(format), objectOf: (key) => objectIn(key, /-(\d+)$/, keyOf) };
 }
 
-/** The object number in a key, if the object has exactly this key. */
+/** Parses the object number from a key. Returns undefined unless that object has exactly this key. */
 function objectIn(key: ByteString, number: RegExp, keyOf: (object: number) => ByteString): number | undefined {
   const digits = number.exec(key)?.[1];
   const object = Number(digits);
@@ -155,12 +158,12 @@ export function hashText(text: string): number {
   return hash >>> 0;
 }
 
-/** Keys consist of an opening, the object number, and optionally a hyphen and a suffix of seven characters. */
+/** A key consists of a prefix, the object number, and optionally a hyphen and a seven-character suffix. */
 interface KeyFormat {
   openingOf(object: number): Uint8Array;
   /** The object number is padded with zeros to this length. */
   readonly leastDigits: number;
-  /** A 32-bit number, written in base 36. */
+  /** Returns the suffix as a 32-bit number, which is written in base 36. */
   readonly suffixOf: ((object: number) => number) | undefined;
 }
 
@@ -171,8 +174,8 @@ const HYPHEN = 0x2d;
 const MOST_INT32 = 0x7fffffff;
 
 /**
- * Encodes keys directly into requests. Building a string first, and then reading it character by character, would take longer
- * than everything else that a request needs.
+ * Encodes keys directly into requests. Building a string and then copying it character by character would take longer
+ * than the rest of the request.
  */
 export class ObjectKey implements ByteSource {
   length = 0;

@@ -1,4 +1,4 @@
-/** Figures of Kubernetes that the models of Deployments and of Jobs share. */
+/** Kubernetes constants shared by the rollout and jobs models. */
 import { z } from 'zod';
 import { COUNT } from '../../common/base/units.ts';
 import { numeric } from './quantities.ts';
@@ -6,15 +6,16 @@ import { numeric } from './quantities.ts';
 /** Source: Kubernetes supports 5,000 nodes and 150,000 pods. */
 export const PODS_PER_NODE = 30;
 
-/** Requests a second of each controller. Source: kube-controller-manager, --kube-api-qps. */
+/** Default rate limit of each controller, in requests/s. Source: kube-controller-manager, --kube-api-qps. */
 export const DEFAULT_CONTROLLER_QPS = 20;
 
 /** `kwok` simulates nodes. It writes one status when a pod starts, and no event. */
 export const KubeletSchema = z.enum(['real', 'kwok']).default('real');
 
 /**
- * What only a real kubelet writes for a pod. Source: assumed. At the start, the statuses ContainerCreating, with an address, and Running,
- * and the events Pulled, Created and Started. When it stops a running pod, the last status and the event Killing.
+ * Per-pod writes that only a real kubelet sends. Source: assumed. At startup: the statuses ContainerCreating, IP
+ * assigned and Running, and the events Pulled, Created and Started. When stopping a running pod: the final status and
+ * the Killing event.
  */
 export const KUBELET_WRITES = {
   real: { startStatuses: 3, startEvents: 3, stopStatuses: 1, stopEvents: 1 },
@@ -27,5 +28,5 @@ export function countUpTo(most: number): z.ZodType<number, number | string> {
   return numeric(z.int({ error }).min(1, { error }).max(most, { error }), COUNT);
 }
 
-/** The most is far above what one controller can send. */
+/** A controller rate limit. The maximum is far above what one controller can send. */
 export const QpsSchema = countUpTo(100_000);

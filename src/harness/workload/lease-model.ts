@@ -1,4 +1,4 @@
-/** Leases: the model `lease`, and leases that several objects share, as kube-apiserver shares them among events. */
+/** The `lease` model, and leases shared by several objects, as kube-apiserver shares them among events. */
 import { z } from 'zod';
 import {
   type Call,
@@ -66,8 +66,8 @@ export class SharedLeases {
   }
 
   /**
-   * The lease for an object that should be written at `atMs`. The intended time decides, so that the same plan always gives
-   * the same leases. `isNew`: the caller must request the grant.
+   * Returns the lease for an object scheduled at `atMs`. Using the intended time keeps lease assignment deterministic.
+   * If `isNew` is true, the caller must request the grant.
    */
   acquire(atMs: number): { slot: LeaseSlot; isNew: boolean } {
     const { slot, terms } = this;
@@ -90,12 +90,12 @@ export class SharedLeases {
 }
 
 /**
- * A shared lease lasts longer than an object needs, by the time for which it is reused. Source: lease_manager.go of kubernetes/apiserver
- * adds 5 % of the TTL and at most 60 s; recorded from 1.34.4: 3,660 s for one hour.
+ * A shared lease's TTL is extended by its reuse period. Source: lease_manager.go in kubernetes/apiserver adds 5% of the
+ * TTL, at most 60 s. Recorded from 1.34.4: 3,660 s for one hour.
  */
 const REUSE = { share: 0.05, maxS: 60 };
 
-/** The TTL of the objects that share a lease which was granted for this time, and for how long that lease is reused. */
+/** Splits the granted TTL of a shared lease into the objects' TTL and the reuse period. */
 export function sharedLeaseTerms(grantedS: number): Readonly<Record<'ttlS' | 'reuseForS', number>> {
   const reuseForS = Math.min(REUSE.maxS, Math.floor((grantedS * REUSE.share) / (1 + REUSE.share) + 1e-9));
   return { ttlS: grantedS - reuseForS, reuseForS };

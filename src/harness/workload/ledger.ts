@@ -1,13 +1,15 @@
 /**
- * What the generators know about the objects that they wrote: the last acknowledged revision and version, and how many writes
- * were not answered. Models take revisions for their compares from here, and the final audit compares it with the cluster.
+ * Tracks each object that the generators wrote: its last acknowledged revision and version, and how many writes got no
+ * response. Models read revisions from here for their compares, and the final audit checks the ledger against the
+ * cluster.
  *
- * An hour of load writes millions of keys. The ledger needs 16 bytes for each, and drops pages of deleted or expired objects.
+ * An hour of load writes millions of keys. The ledger uses 16 bytes per key, and drops pages of deleted or expired
+ * objects.
  */
 
-/** What a request changes. */
+/** The change that a request makes. */
 export interface Write {
-  /** `create`: writes the key only if it does not exist. `put`: writes it in any case. */
+  /** `create` writes the key only if it does not exist. `put` writes it unconditionally. */
   readonly kind: 'create' | 'put' | 'delete';
   /** Number of the object's space (keyspace.ts). */
   readonly space: number;
@@ -19,7 +21,7 @@ export interface Write {
 
 /** The ledger as plain data, which generators send to the runner. */
 export interface LedgerReport {
-  /** Indexed by the number of the space. */
+  /** One shelf per space, indexed by the space number. */
   readonly shelves: readonly ShelfReport[];
   /** The earliest time (CLOCK_MONOTONIC, ms) at which each lease can expire. Revoked and expired leases are missing. */
   readonly leases: ReadonlyMap<bigint, number>;
@@ -30,22 +32,22 @@ export interface Ledger {
   revisionOf(space: number, object: number): number;
   /** The number of acknowledged writes; 0 for deleted objects that were dropped. */
   writesOf(space: number, object: number): number;
-  /** A write or deletion succeeded at `revision`. */
+  /** Records a write or deletion that succeeded at `revision`. */
   acknowledged(write: Write, revision: number): void;
-  /** A write before the load began succeeded at `revision`. */
+  /** Records a preload write that succeeded at `revision`. */
   preloaded(write: Write, revision: number): void;
-  /** A write or deletion ended without an answer. */
+  /** Records a write or deletion that got no response. */
   unanswered(write: Write): void;
-  /** The server granted or renewed a lease until `endsMs`. */
+  /** Records that the server granted or renewed a lease until `endsMs`. */
   leased(id: bigint, endsMs: number): void;
-  /** The next request revokes a lease. */
+  /** Records that a lease is about to be revoked. */
   revoking(id: bigint): void;
-  /** Drops the leases that can have expired by now, and the pages that have only objects with such leases. */
+  /** Drops the leases that may have expired by now, and the pages that hold only objects with such leases. */
   forgetExpired(nowMs: number): void;
   report(): LedgerReport;
 }
 
-/** `lasting`: per space, objects below this number are never dropped, because they are written again. */
+/** Creates a ledger. In each space, objects numbered below `lasting` are never dropped, because they are rewritten. */
 export function newLedger(lasting: readonly number[] = []): Ledger {
   const shelves: LedgerShelf[] = [];
   const leases = new Map<bigint, number>();
@@ -69,7 +71,7 @@ export function newLedger(lasting: readonly number[] = []): Ledger {
 
 export const PAGE_OBJECTS = 1_024;
 
-/** `PAGE_OBJECTS` objects with consecutive numbers, in columns. */
+/** Columnar state of `PAGE_OBJECTS` consecutively numbered objects. */
 interface LedgerPage {
   /** ModRevision of the last acknowledged write; 0 if the object was deleted or never written. */
   readonly revision: Float64Array;
@@ -87,11 +89,11 @@ interface LedgerPage {
   living: number;
 }
 
-/** Writes of an object whose outcome is unknown, because they were not answered. */
+/** An object's writes whose outcome is unknown, because they got no response. */
 interface Uncertainty {
   /** Unanswered writes since the version was last certain. */
   uncertain: number;
-  /** A deletion after the last acknowledged write was not answered, so the key may be deleted or created again. */
+  /** A deletion after the last acknowledged write got no response, so the key may be deleted or created again. */
   maybeGone: boolean;
   /** All unanswered writes and deletions. */
   unanswered: number;
@@ -102,7 +104,10 @@ interface ShelfReport {
   readonly uncertainties: ReadonlyMap<number, Uncertainty>;
   /** Totals of dropped pages, on which all objects were deleted or had expired. */
   readonly gone: { readonly acknowledged: number; readonly unanswered: number };
-  /** Objects below this number may have been dropped when their lease ended. The server can delete them later than that. */
+  /**
+   * Objects below this number may have been dropped when their lease expired. The server can delete them later than
+   * that.
+   */
   readonly expiredBelow: number;
   readonly hasLeases: boolean;
   /** Acknowledged deletions. */
@@ -110,22 +115,22 @@ interface ShelfReport {
 }
 
 /**
- * The objects of one space. Their columns are in pages, so that growth copies nothing. Two clients can write an object through
- * different members, so the answer to the earlier write can come later. Only the revisions tell the order.
+ * The objects of one space. Columns are paged, so that growth never copies data. Two clients can write an object
+ * through different members, so responses can arrive out of order. Only the revisions show the true order.
  */
 class LedgerShelf {
   private readonly lasting: number;
   private readonly pages = new Map<number, LedgerPage>();
   private readonly uncertainties = new Map<number, Uncertainty>();
   private readonly gone = { acknowledged: 0, unanswered: 0 };
-  /** The last deletion on each dropped page. Answers to earlier writes can still come. */
+  /** Revision of the last deletion on each dropped page. Responses to earlier writes can still arrive. */
   private readonly droppedAt = new Map<number, number>();
   private expiredBelow = 0;
   private hasLeases = false;
   private deletions = 0;
   private newestNumber = -1;
   private newestPage: LedgerPage | undefined;
-  /** The page used last. Most objects are used several times in a row. */
+  /** Cache of the last page used, because most objects are accessed several times in a row. */
   private lastNumber = -1;
   private lastPage: LedgerPage | undefined;
 
@@ -147,7 +152,7 @@ class LedgerShelf {
     if (lease !== undefined) this.hasLeases = true;
     const page = this.pageFor(object, revision);
     if (page === undefined) {
-      // This object can exist, or have been deleted since.
+      // The object may still exist, or may have been deleted since.
       this.gone.acknowledged++;
       this.unanswered({ ...write, kind: 'delete' });
       return;
@@ -218,13 +223,13 @@ class LedgerShelf {
   private pageOf(object: number): LedgerPage | undefined {
     const number = pageNumber(object);
     if (number === this.lastNumber) return this.lastPage;
-    // Writes use the newest page, while answers still come for the page before.
+    // Writes go to the newest page, while responses still arrive for the previous one.
     if (number === this.newestNumber) return this.newestPage;
     this.lastNumber = number;
     return (this.lastPage = this.pages.get(number));
   }
 
-  /** Undefined if the page was dropped after this revision. */
+  /** Returns the object's page, creating it if needed. Returns undefined if the page was dropped after this revision. */
   private pageFor(object: number, revision: number): LedgerPage | undefined {
     const known = this.pageOf(object);
     if (known !== undefined) return known;
@@ -294,7 +299,7 @@ export interface LedgerEntry {
   readonly unanswered: number;
 }
 
-/** Every object of a space that was written, except for those on dropped pages. */
+/** Yields every written object in a space, except those on dropped pages. */
 export function* entriesOf(report: LedgerReport, space: number): Generator<LedgerEntry> {
   const shelf = report.shelves[space];
   if (shelf === undefined) return;
@@ -309,7 +314,7 @@ export function* entriesOf(report: LedgerReport, space: number): Generator<Ledge
   }
 }
 
-/** Undefined if the object was never written, or is on a dropped page. */
+/** Returns an object's entry, or undefined if it was never written or is on a dropped page. */
 export function entryOf(report: LedgerReport, space: number, object: number): LedgerEntry | undefined {
   const shelf = report.shelves[space];
   const page = shelf?.pages.get(Math.floor(object / PAGE_OBJECTS));

@@ -1,4 +1,4 @@
-/** The model `mixed`: plain Puts and Ranges, as load tools such as etcd's own benchmark send them. */
+/** The `mixed` model: plain Put and Range requests, as sent by tools such as etcd's own benchmark. */
 import { z } from 'zod';
 import type { MessageInput } from '../../common/api/index.ts';
 import { FreeList } from '../../common/base/allocation.ts';
@@ -41,8 +41,8 @@ export const mixedModel = objectModel({
 });
 
 /**
- * These Puts measure the highest rate of the load generator, so an operation must cost little more than its bytes. One small
- * object serves one Put after the other, and everything that is needed only while a request is encoded exists once.
+ * An allocation-free Put path. These Puts set the load generator's maximum throughput, so an operation must cost little
+ * more than its bytes. Put objects are pooled, and all encoding state is shared.
  */
 class PlainPuts {
   readonly idle = new FreeList<PlainPut>();
@@ -85,14 +85,14 @@ class PlainPuts {
   }
 }
 
-/** The script of a Put, and at the same time its call, its write and the stamp of its value. */
+/** Acts as the script, call, write and value stamp of a Put, all in one object. */
 class PlainPut implements Script, Write, Stamp {
   private readonly puts: PlainPuts;
   object = 0;
   sequence = 0;
   source = 0;
   writes = 0;
-  /** Starts as a fraction, because V8 changes the layout of an object whose field turns from a small integer into one. */
+  /** Initialized to a fraction, because V8 changes an object's layout when a field goes from a small integer to a double. */
   intendedMs = 0.5;
   private sent = false;
 
@@ -130,7 +130,7 @@ class PlainPut implements Script, Write, Stamp {
     return 'put';
   }
 
-  /** Valid until the request of another Put is read. */
+  /** Returns the shared request, which is valid until another Put's request is read. */
   get request(): MessageInput<'PutRequest'> {
     return this.puts.requestFor(this);
   }

@@ -1,8 +1,9 @@
 /**
- * What a workload model is. A source of a profile names its model, and the model turns each operation of that source into a
- * script: a sequence of requests and waits. Models only describe what to send; the driver (runner/worker/driver.ts) sends it.
+ * Defines workload models. Each source in a profile names a model, which turns each of the source's operations into a
+ * script: a sequence of requests and waits. Models only describe what to send. The driver (runner/worker/driver.ts)
+ * sends it.
  *
- * To add a model, write a record with `objectModel`, `clusterModel` or `roundModel` and add it to the list in models.ts.
+ * To add a model, define it with `objectModel`, `clusterModel` or `roundModel`, and add it to the list in models.ts.
  */
 import { z } from 'zod';
 import type { MessageInput } from '../../common/api/index.ts';
@@ -12,11 +13,11 @@ import type { Keyspace, ObjectSpace } from './keyspace.ts';
 import type { Ledger, Write } from './ledger.ts';
 import { ArrivalsSchema, NameSchema, PerSchema } from './schema.ts';
 
-/** One arrival of a source: what the schedule decides about it. */
+/** One scheduled arrival of a source. */
 export interface Operation {
-  /** When it should start, counted from the start of the profile. */
+  /** The intended start time, relative to the start of the profile. */
   readonly atMs: number;
-  /** Index of its source in the profile. */
+  /** Index of the operation's source in the profile. */
   readonly source: number;
   /** Index of this operation among those of its source. */
   readonly sequence: number;
@@ -24,7 +25,7 @@ export interface Operation {
   readonly object: number;
   /** A random number in [0, 1) for decisions of the model. */
   readonly chance: number;
-  /** For models with rounds: the time until the load ends. */
+  /** Time remaining until the workload ends. Set only for round-based models. */
   readonly leftMs?: number;
 }
 
@@ -47,7 +48,7 @@ export type LoadRequest =
 
 export type LoadMethod = LoadRequest['method'];
 
-/** It is answered when the watch is created, and then closes it. */
+/** A call that completes when the watch is created, and then closes the watch. */
 interface WatchOpening {
   readonly method: 'watch';
   readonly request: MessageInput<'WatchCreateRequest'>;
@@ -56,22 +57,22 @@ interface WatchOpening {
 export type Call = (LoadRequest | WatchOpening) & {
   /** The name under which reports show this request, such as `create pods`. */
   readonly class: string;
-  /** What the request changes if it succeeds. */
+  /** The change that the request makes if it succeeds. */
   readonly write?: Write;
 };
 
-/** The parts of an answer that models use. */
+/** The parts of a response that models use. */
 export interface Reply {
   /** The revision in the header. */
   readonly revision: number;
-  /** Whether the compares of a Txn held; true for all other requests. */
+  /** Whether a Txn's compares succeeded. True for all other requests. */
   readonly succeeded: boolean;
-  /** ModRevision of the first object in the answer, or in the executed branch of a Txn; 0 if there is none. */
+  /** ModRevision of the first object in the response, or in the executed branch of a Txn; 0 if there is none. */
   readonly modRevision: number;
-  /** The number of objects in the answer. */
+  /** The number of objects in the response. */
   readonly kvs: number;
   readonly more: boolean;
-  /** The last key in the answer, if there are more. */
+  /** The last key in the response, if there are more. */
   readonly lastKey: ByteString;
   readonly leaseId: bigint;
   /** The remaining TTL of a lease; 0 if the lease does not exist. */
@@ -98,7 +99,7 @@ export interface LeaseSlot {
 /** The steps of one operation. */
 export interface Script {
   /**
-   * Returns the next step. `reply` is the answer to the last request. `intendedMs` is when the next request should be sent
+   * Returns the next step. `reply` is the response to the last request. `intendedMs` is when the next request should be sent
    * (CLOCK_MONOTONIC); it becomes part of written values. A step is valid only until the next call. After `done` the script
    * may be reused for another operation.
    */
@@ -116,7 +117,7 @@ export function send(call: Call): Step {
   return { kind: 'send', call };
 }
 
-/** A script written as a generator: `yield send(call)` gives the answer, which is valid until the next `yield`. */
+/** A script written as a generator: `yield send(call)` gives the response, which is valid until the next `yield`. */
 export function scripted(steps: (now: { readonly intendedMs: number }) => Generator<Step, void, Reply>): Script {
   const now = { intendedMs: 0.5 };
   const running = steps(now);
@@ -165,7 +166,7 @@ export function sequence(parts: readonly Part[], untilMs = Infinity): Script {
   };
 }
 
-/** What all models of a generator process share. */
+/** State shared by all models in a generator process. */
 export interface ModelContext {
   readonly keyspace: Keyspace;
   readonly ledger: Ledger;
@@ -186,7 +187,7 @@ export function subjectOf(context: ModelContext, space: ObjectSpace, operation: 
   return { context, space, operation, object, key: space.keyOf(object) };
 }
 
-/** The model whose script is about the object that the operation has picked. */
+/** Creates a model whose script acts on the object that the operation picked. */
 export function onObject(
   source: { readonly object: string },
   context: ModelContext,
@@ -196,7 +197,7 @@ export function onObject(
   return (operation) => scriptOf(subjectOf(context, space, operation, operation.object));
 }
 
-/** The next value of the object. `step`: how many values the operation has written before. */
+/** Creates the object's next value. `step` is the number of values that the operation has already written. */
 export function nextValue(subject: Subject, step: number, intendedMs: number): ByteSource {
   const { context, space, operation, object } = subject;
   return space.values.make({
@@ -209,9 +210,9 @@ export function nextValue(subject: Subject, step: number, intendedMs: number): B
   });
 }
 
-/** How a source chooses the object of each operation. */
+/** A strategy for choosing the object of each operation. */
 export interface ObjectPicker {
-  /** Whether it chooses among the `count` objects of the kind. `count` must then be above 0. */
+  /** Whether the picker chooses among the first `count` objects. If so, `count` must be above 0. */
   readonly isAmongCount: boolean;
   start(count: number, random: Random): (sequence: number, atMs: number) => number;
 }
@@ -225,23 +226,29 @@ export const EACH_OBJECT_IN_TURN: ObjectPicker = {
   start: (count) => (sequence) => sequence % count,
 };
 export const NEW_OBJECT: ObjectPicker = { isAmongCount: false, start: (count) => (sequence) => count + sequence };
-/** For models that work on all objects of a kind. */
+/** The picker for models that act on all objects of a kind. */
 export const NO_OBJECT: ObjectPicker = { isAmongCount: false, start: () => () => 0 };
 
 /** Creates the script of each operation of a source. */
 export type Model = (operation: Operation) => Script;
 
-/** What a model consists of. `Source` is a source of a profile that uses the model. */
+/** The definition of a model. `Source` is the type of a profile source that uses it. */
 export interface ModelRecord<Name extends string, Fields, Source> {
   /** The value of `model` in a profile. */
   readonly name: Name;
-  /** One sentence that editors show for the model, through the JSON Schema of profiles. */
+  /** A short description for the profile JSON Schema, which editors display. */
   readonly summary: string;
-  /** The keys that only sources of this model have. */
+  /** The profile keys that are specific to this model. */
   readonly fields: Fields;
-  /** Returns what is wrong with a source; undefined if nothing is. `assertKind` throws if the profile has no such kind of object. */
+  /**
+   * Validates a source, and returns an error message or undefined. `assertKind` throws if the profile has no such
+   * object.
+   */
   check?(source: Source, assertKind: (name: string) => void): string | undefined;
-  /** Called once per source in each generator process. --dry-run runs the scripts too, so it needs no estimate of its own. */
+  /**
+   * Called once per source in each generator process. --dry-run also runs the scripts, so a model needs no separate
+   * estimate.
+   */
   start(source: Source, context: ModelContext): Model;
 }
 
@@ -279,20 +286,20 @@ export function objectModel<const Name extends string, Fields extends Shape>(
   return { ...record, schema: objectSourceSchema(record.name, record.summary, record.fields) };
 }
 
-/** What the fields of a source amount to: one rollout, or the time in which all jobs are replaced. */
+/** One cycle of a round-based source: a rollout, or the time in which all jobs are replaced. */
 export interface Round {
   readonly durationMs: number;
-  /** The rate of its `arrivals`. */
+  /** The rate for the source's `arrivals`. */
   readonly ratePerS: number;
-  /** By the names in the profile's `objects`. */
+  /** Object counts, keyed by the names in the profile's `objects`. */
   readonly objects: Readonly<Record<string, { readonly count: number; readonly preload: number }>>;
 }
 
-/** The operations of a model that has a schedule of its own. */
+/** The start times of a model that schedules its own operations. */
 export interface Starts {
-  /** How many operations one of its `arrivals` is. */
+  /** Number of operations per arrival. */
   readonly perArrival: number;
-  /** Counted from the end of the warm-up. */
+  /** Returns an operation's start time, relative to the end of the warm-up. */
   atMs(sequence: number): number;
 }
 
@@ -310,8 +317,9 @@ export type RoundSource<Name extends string, Fields extends Shape> = RoundKeys &
   z.infer<ReturnType<typeof roundFieldsSchema<Name, Fields>>>;
 
 /**
- * Defines a model whose rates follow from its fields, so that a profile gives no `arrivals`; `composeProfile` sets them. Its load ends with
- * the phases, even in the middle of a round, and goes on with another round if they are longer.
+ * Defines a round-based model. Its rates are derived from its fields, so the profile has no `arrivals` and
+ * `composeProfile` sets them. The source stops when the phases end, even mid-round, and starts another round if the
+ * phases are longer.
  */
 export function roundModel<const Name extends string, Fields extends Shape>(
   record: ModelRecord<Name, Fields, RoundSource<Name, Fields>> & {

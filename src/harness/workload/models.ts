@@ -40,7 +40,7 @@ export const SourceSchema = z.discriminatedUnion(
 );
 export type Source = z.infer<typeof SourceSchema>;
 
-/** A model, seen by code that does not know which one it is. */
+/** A type-erased model, for code that handles all models alike. */
 interface AnyModel extends Pick<ModelRecord<string, unknown, Source>, 'name' | 'check' | 'start'> {
   picks(source: Source): ObjectPicker;
   round?(source: Source): Round;

@@ -1,4 +1,4 @@
-/** What results say about a rollout or about jobs: how long they take, and what decides that. */
+/** Rollout and job timing for results: how long they take, and what the bottleneck is. */
 import { z } from 'zod';
 import { measuredMs } from './compose.ts';
 import { jobLifeMs, type JobsSource, REQUESTS_PER_JOB } from './jobs-model.ts';
@@ -15,18 +15,18 @@ const RolloutPaceSchema = z.looseObject({
   replicas: amount,
   change: z.enum(['new', 'image']),
   controllerQps: amount,
-  /** Until the last write, and until the last Deployment is complete. Without `etcdWriteMs`, these are the least times. */
+  /** Time until the last write, and until the last Deployment is complete. Without `etcdWriteMs`, these are lower bounds. */
   durationS: amount,
   readyS: amount,
-  /** The mean time of a write in the run. Absent if it is not known. */
+  /** The mean write latency in the run. Absent if unknown. */
   etcdWriteMs: amount.optional(),
-  /** `neither`: kubectl, kube-apiserver and the start of the pods take the time. Absent if it is not known. */
+  /** The bottleneck. `neither` means that kubectl, kube-apiserver and pod startup dominate. Absent if unknown. */
   decidedBy: z.enum(['controllers', 'etcd', 'neither']).optional(),
-  /** `readyS` with an etcd that takes no time. */
+  /** The value of `readyS` with zero etcd latency. */
   leastReadyS: amount,
-  /** How much of the rollout's time the load covers. Above 1, it is repeated. */
+  /** The fraction of the rollout's duration that the workload covers. Above 1, the rollout repeats. */
   sentShare: amount,
-  /** Of one whole rollout, and those among them that only a real kubelet sends. */
+  /** Writes in one full rollout. `kubeletWrites` is the subset that only a real kubelet sends. */
   writes: byResource,
   kubeletWrites: byResource,
 });
@@ -34,17 +34,17 @@ export type RolloutPace = z.infer<typeof RolloutPaceSchema>;
 
 const JobsPaceSchema = z.looseObject({
   atOnce: amount,
-  /** As many start as end. */
+  /** Jobs started per second, which equals jobs finished per second. */
   perS: amount,
   /** `lifeS` is longer than `jobS` if jobs wait for the Job controller. */
   jobS: amount,
   lifeS: amount,
-  /** The requests a second that the Job controller needs for `perS`, and its limit if one was set. */
+  /** The requests/s that the Job controller needs to sustain `perS`, and its rate limit if one was set. */
   neededQps: amount,
   controllerQps: amount.optional(),
-  /** What only a real kubelet writes for `atOnce` jobs. */
+  /** The writes that only a real kubelet sends, for `atOnce` jobs. */
   kubeletWrites: byResource,
-  /** Only for Tekton and Argo, which need no Job controller. `keptS`: how long a finished run stays. */
+  /** Set only for Tekton and Argo, which do not use the Job controller. `keptS` is how long a finished run is kept. */
   pipeline: z
     .looseObject({
       system: z.string(),
@@ -58,11 +58,14 @@ const JobsPaceSchema = z.looseObject({
 });
 export type JobsPace = z.infer<typeof JobsPaceSchema>;
 
-/** The fields of a result. */
+/** The timing fields of a stored result. */
 export const PaceSchema = z.object({ rollout: RolloutPaceSchema.optional(), jobs: JobsPaceSchema.optional() });
 export type Pace = z.infer<typeof PaceSchema>;
 
-/** Empty for a profile with neither. `etcdWriteMs`: the mean time of a write, if a run has measured it. */
+/**
+ * Computes rollout and job timing. Empty if the profile has neither. `etcdWriteMs` is the mean write latency, if a run
+ * measured it.
+ */
 export function paceOf(profile: Profile, etcdWriteMs?: number): Pace {
   const rollout = profile.sources.find((source) => source.model === 'rollout');
   const jobs = profile.sources.find((source) => source.model === 'jobs');
@@ -94,10 +97,10 @@ function rolloutPace(source: RolloutSource, loadMs: number, etcdWriteMs: number 
   };
 }
 
-/** A smaller delay is within the error of the model. Source: the 30 % to which `npm run bench -- control-plane` holds its times. */
+/** A smaller slowdown is within the model's error. Source: the 30% tolerance of `npm run bench -- control-plane`. */
 const LEAST_DELAY_FACTOR = 1.3;
 
-/** Which of the two makes the rollout longer if it is the only one. */
+/** Finds the bottleneck by simulating etcd's latency and the controller rate limit separately. */
 function decider(source: RolloutSource, etcdWriteMs: number, readyMs: number): NonNullable<RolloutPace['decidedBy']> {
   const unlimited = { ...source, controllerQps: Infinity };
   if (readyMs < LEAST_DELAY_FACTOR * simulateRollout(unlimited, 0).readyMs) return 'neither';

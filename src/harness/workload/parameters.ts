@@ -1,6 +1,6 @@
 /**
- * The parameters of a profile. `$NAME` stands for a whole value, and is replaced before the profile is checked. So the key in which it
- * stands decides which values and units are right, and nothing is evaluated.
+ * Profile parameters. `$NAME` must be an entire value, and is substituted before the profile is validated. The key that
+ * uses it therefore determines the valid values and units, and nothing is evaluated.
  */
 import { z } from 'zod';
 import { NameSchema } from './schema.ts';
@@ -10,9 +10,9 @@ const DefaultSchema = z.union([z.string(), z.number()], { error: 'must be a numb
 export const ParametersSchema = z.record(
   NameSchema,
   z.strictObject({
-    /** Without it, the keys in which the parameter stands are left out until it is set. */
+    /** If there is no default, keys that use the parameter are omitted until it is set. */
     default: DefaultSchema.optional(),
-    /** The default once another parameter is set to a value, by `NAME=VALUE`. */
+    /** Conditional defaults, keyed by another parameter's setting as `NAME=VALUE`. */
     defaultWith: z.record(z.string(), DefaultSchema).optional(),
     description: z.string(),
   }),
@@ -20,20 +20,20 @@ export const ParametersSchema = z.record(
 
 type Path = readonly PropertyKey[];
 
-/** `path` leads to the place in the YAML document. */
+/** A validation error. `path` is its location in the YAML document. */
 export interface Mistake {
   readonly path: Path;
   readonly text: string;
 }
 
 export const REFERENCE = /^\$(?:([\w-]+)|\{([\w-]+)\})$/;
-/** Their text is for people. */
+/** Free-text keys, in which parameters are not substituted. */
 const PROSE: readonly unknown[] = ['description', 'leavesOut', 'source'];
 
 interface Filled {
   readonly data: unknown;
   readonly mistakes: readonly Mistake[];
-  /** The parameter that stood at a place, by the keys of its path with dots between them. */
+  /** The parameter that was substituted at each dot-separated path. */
   readonly names: ReadonlyMap<string, string>;
 }
 
@@ -71,7 +71,7 @@ export function fillParameters(written: unknown, set: Readonly<Record<string, st
     return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, fill(each, [...path, key])]));
   };
   const data = fill(written, []);
-  // After a misspelt reference, its parameter is unused too.
+  // A misspelled reference also leaves its parameter unused, so report only the first problem.
   const unused = mistakes.length > 0 ? [] : [...declared.keys()].filter((name) => !used.has(name));
   for (const name of unused)
     mistake(['parameters', name], `unused parameter: use $${name} as a value, or remove the parameter`);
@@ -98,7 +98,10 @@ function defaultOf(declaration: unknown, set: Readonly<Record<string, string>>):
   return special?.[1] ?? (isRecord(declaration) ? declaration['default'] : undefined);
 }
 
-/** A bare number is per second if it stands for a `rate`, or replaces a default in `/s`. A duration or a size needs its unit. */
+/**
+ * Appends `/s` to a bare number that is used as a `rate`, or whose default is in `/s`. Durations and sizes need an
+ * explicit unit.
+ */
 function typedValue(typed: string, usual: unknown, path: Path): string {
   const isRate = typeof usual === 'string' ? usual.endsWith('/s') : path.at(-1) === 'rate';
   return isRate && /^[\d.,_ ]+k?$/i.test(typed) ? `${typed.trim()}/s` : typed.trim();

@@ -1,6 +1,7 @@
 /**
- * The jobs of Tekton and of Argo Workflows in the steady state. A job is a run with tasks, each task has a pod, and all of them stay for a
- * while after the job. They become plain sources: the objects of running jobs are rewritten, and the oldest finished one gives way to a new one.
+ * Models Tekton and Argo Workflows jobs in steady state. A job is a run with tasks, each task has a pod, and all are
+ * kept for a while after the job finishes. They expand to plain sources, which update the objects of running jobs and
+ * replace the oldest finished ones.
  */
 import type { JobsSource } from './jobs-model.ts';
 import type { Source } from './models.ts';
@@ -30,7 +31,7 @@ interface Shape {
 }
 
 const RUN_WRITES_BESIDE_TASKS = 3;
-/** Source: runs reach 1 MB (tektoncd/pipeline#3140), from which on Argo compresses them. */
+/** Caps the default sizes. Source: runs reach 1 MB (tektoncd/pipeline#3140), above which Argo compresses them. */
 const MAX_DEFAULT_BYTES = 1_000_000;
 
 /**
@@ -41,10 +42,10 @@ function runBytesOf({ runSize, tasks = 1 }: JobsSource): number {
   return runSize ?? Math.min(MAX_DEFAULT_BYTES, 10_000 + tasks * 1_000);
 }
 
-/** Source: as for `tektonShape`. */
+/** Tekton object sizes. Source: see `tektonShape`. */
 const TEKTON = {
   defaultSteps: 3,
-  /** Finished objects whose steps have scripts of 300 B. */
+  /** Sizes of finished objects, with a 300 B script per step. */
   taskBytes: { base: 3_650, perStep: 950 },
   podBytes: { base: 5_400, perStep: 4_000 },
   /** A TaskRun and its pod both hold the scripts. With scripts of 1.5 kB, the pod grew this much for each byte that the TaskRun grew. */
@@ -91,7 +92,10 @@ function tektonShape(source: JobsSource): Shape {
   };
 }
 
-/** Changes of a Workflow within this time share one write. Source: DEFAULT_REQUEUE_TIME, in Argo's workflow/controller/rate_limiters.go. */
+/**
+ * Workflow changes within this interval are batched into one write. Source: DEFAULT_REQUEUE_TIME, in Argo's
+ * workflow/controller/rate_limiters.go.
+ */
 const ARGO_BATCH_MS = 10_000;
 
 /**
@@ -116,7 +120,7 @@ const SHAPES = { tekton: tektonShape, argo: argoShape } as const satisfies Recor
 /** Source: kube-controller-manager, --terminated-pod-gc-threshold. */
 const MOST_FINISHED_PODS = 12_500;
 
-/** The objects of one resource. `running` belong to a job at a time, and `perJob` at its end. */
+/** The objects of one resource type. A job has `running` of them on average, and `perJob` when it finishes. */
 interface Part extends Omit<Traffic, 'bytes'> {
   readonly name: string;
   readonly kind: ObjectKind;
@@ -125,7 +129,7 @@ interface Part extends Omit<Traffic, 'bytes'> {
   readonly most?: number;
 }
 
-/** The profile with plain sources in the place of these jobs, which must have passed the check of their model. */
+/** Replaces a validated `jobs` source with the equivalent plain sources. */
 export function withPipelines(profile: Profile, source: JobsSource, system: Pipelines['system']): Profile {
   const { name, jobs, jobDuration: jobMs, tasks = 1, keepFinished: keptMs = 0, eventObject, eventLease } = source;
   const { run, task, pod, eventsPerTask, definition } = SHAPES[system](source);

@@ -1,4 +1,7 @@
-/** Replaces sources that keep their own schedule by ones whose operations can start at any time, with the same mean rates. */
+/**
+ * Replaces self-scheduling sources with plain ones that have the same mean rates, and whose operations can start at any
+ * time.
+ */
 import { asPods } from './jobs-model.ts';
 import type { Source } from './models.ts';
 import { MORE_WRITES_OF_POD } from './pod-model.ts';
@@ -33,7 +36,7 @@ function plainRollout(source: RolloutSource): Source[] {
     {
       model: 'pod',
       ...common('pods', pods.created),
-      // A pod is also created and deleted.
+      // Subtract the pod's creation and deletion too.
       statusWrites: Math.max(0, Math.round(pods.writes / pods.created) - MORE_WRITES_OF_POD - 2),
       events: Math.round(events.writes / pods.created),
       eventObject: source.eventObject,

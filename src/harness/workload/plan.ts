@@ -15,9 +15,9 @@ import { mix } from './value.ts';
 export interface ClosedLoop {
   readonly source: number;
   readonly clients: number;
-  /** The times that the rate limit allows; undefined if there is no limit. */
+  /** The send times that the rate limit allows. Undefined if there is no limit. */
   readonly limit: ArrivalStream | undefined;
-  /** Without a rate limit, a client sends while the level of the phases is above this. */
+  /** Returns the phase level above which this client is active. Applies only without a rate limit. */
   idleUpTo(client: number): number;
   next(atMs: number): Operation;
 }
@@ -35,7 +35,7 @@ export function planOperations(profile: Profile, seed: number): OperationPlan {
   const open: Stream[] = [];
   const closed: ClosedLoop[] = [];
   profile.sources.forEach((source, index) => {
-    // Every source needs its own levels, because `timeOf` keeps a position.
+    // Every source needs its own instance, because `timeOf` keeps a cursor.
     const levels = source.pace === 'steady' ? steadyLevels(durationMs) : levelsOf(profile.warmup, profile.phases);
     const random = seededRandom(mix(seed, hashText(source.name)));
     const starts = recordOf(source).starts?.(source);
@@ -71,7 +71,10 @@ function runsAtLeastOnce(source: Source): boolean {
   return source.model === 'list' && source.atLeastOnce === true;
 }
 
-/** The request classes that a run has only because of `atLeastOnce`. They are a larger share of it than of a real cluster's requests. */
+/**
+ * Lists the request classes that appear only because of `atLeastOnce`. They are overrepresented compared with a real
+ * cluster.
+ */
 export function oversampledClasses(profile: Profile): string[] {
   const lists = profile.sources.flatMap((source) => {
     if (source.model !== 'list') return [];
@@ -81,7 +84,7 @@ export function oversampledClasses(profile: Profile): string[] {
   return lists.map(({ name }) => name).filter((name) => lists.every((one) => one.name !== name || one.isForced));
 }
 
-/** How many operations an open-loop source has on average, without planning them. */
+/** Returns the expected number of operations of an open-loop source, without planning them. */
 export function expectedOperations(profile: Profile, source: Source): number {
   const { arrivals, pace } = source;
   const durationMs = profile.warmup + measuredMs(profile);
@@ -103,7 +106,7 @@ interface Stream {
   atMs: number | undefined;
 }
 
-/** There are few sources, so looking at each is cheaper than a heap. */
+/** Takes the earliest pending operation. There are few sources, so a linear scan is cheaper than a heap. */
 function earliest(streams: readonly Stream[]): Operation | undefined {
   let next: Stream | undefined;
   for (const stream of streams) {
@@ -131,7 +134,10 @@ function operationsOf(profile: Profile, source: Source, index: number, random: R
 /** Returns the time of the next arrival, counted from the start of the profile; undefined after the last one. */
 export type ArrivalStream = () => number | undefined;
 
-/** The arrivals of an open loop, or the times that the rate limit of a closed loop allows; undefined without a limit. */
+/**
+ * Creates the arrival times of an open loop, or the send times that a closed loop's rate limit allows. Returns
+ * undefined for an unlimited loop.
+ */
 export function arrivalStream(
   arrivals: Arrivals,
   levels: Levels,
@@ -170,7 +176,7 @@ interface Gaps {
   next(): number;
 }
 
-/** Starts with half a gap, so that a source with one arrival per phase has it inside the phase. */
+/** Even spacing that starts with half a gap, so that a source with one arrival per phase has it inside the phase. */
 const EVENLY: Gaps = { first: 0.5, next: () => 1 };
 
 function randomly(random: Random): Gaps {
@@ -226,19 +232,21 @@ interface Segment {
   readonly durationMs: number;
   readonly from: number;
   readonly to: number;
-  /** The load before this segment. */
+  /** The cumulative load before this segment. */
   readonly loadBefore: number;
 }
 
 export interface Levels {
   readonly durationMs: number;
-  /** The load of the whole duration. */
+  /** The cumulative load over the whole duration. */
   readonly load: number;
-  /** The level at a time. */
   levelAt(ms: number): number;
-  /** Until when the level stays as it is at `ms`; `ms` itself during a ramp. */
+  /** Returns when the level at `ms` next changes. During a ramp, that is `ms` itself. */
   steadyUntil(ms: number): number;
-  /** When `load` is done; undefined if the total is less. `load` must not decrease from call to call. */
+  /**
+   * Returns when the cumulative load reaches `load`, or undefined if it never does. `load` must not decrease between
+   * calls.
+   */
   timeOf(load: number): number | undefined;
 }
 
@@ -256,7 +264,7 @@ export function peakLevel(phases: readonly Phase[]): number {
   return Math.max(0, ...phases.flatMap((phase) => Object.values(endsOf(phase))));
 }
 
-/** Level 1 all the time. */
+/** Creates a constant level of 1. */
 export function steadyLevels(durationMs: number): Levels {
   return levelsFrom([{ durationMs, from: 1, to: 1 }]);
 }
@@ -300,7 +308,7 @@ function levelsFrom(spans: readonly { durationMs: number; from: number; to: numb
   };
 }
 
-/** When `load` is done within a segment: the smaller root of slope/2·t² + from·t = load. */
+/** Returns when the cumulative load within a segment reaches `load`: the smaller root of slope/2·t² + from·t = load. */
 function timeInto(segment: Segment, load: number): number | undefined {
   const { durationMs, from, to } = segment;
   if (load > ((from + to) / 2) * durationMs || (from === 0 && to === 0)) return undefined;

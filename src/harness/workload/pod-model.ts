@@ -24,7 +24,7 @@ import { CountSchema, DurationSchema } from './quantities.ts';
 export const MORE_WRITES_OF_POD = 4;
 
 const fields = {
-  /** The kind of the Job that owns the pod. Without it, no Job is written. */
+  /** The profile object for the Job that owns the pod. If unset, no Job is written. */
   ownerObject: NameSchema.optional(),
   /** Status updates by the kubelet between the binding and the end of the job. */
   statusWrites: CountSchema,
@@ -32,11 +32,11 @@ const fields = {
   events: CountSchema,
   eventObject: NameSchema.optional(),
   eventLease: SharedLeaseSchema.optional(),
-  /** From the creation to the binding by the scheduler. */
+  /** Time from the pod's creation to its binding by the scheduler. */
   bindAfter: DurationSchema,
-  /** From one status update to the next. */
+  /** Interval between status updates. */
   statusEvery: DurationSchema,
-  /** From the last of these status updates to the end of the job. */
+  /** Time from the last of these status updates to the end of the job. */
   runFor: DurationSchema,
 };
 
@@ -63,19 +63,19 @@ export const podModel = objectModel({
 
 export type PodSource = ObjectSource<'pod', typeof fields>;
 
-/** From the creation of a pod to the last status of its start. */
+/** Returns the time from a pod's creation to its last startup status update. */
 export function startMs({ bindAfter, statusWrites, statusEvery }: PodSource): number {
   return bindAfter + statusWrites * statusEvery;
 }
 
-/** The time in which a job writes nothing goes first. */
+/** Fits a pod into a lifetime. The idle running time shrinks first, and the startup only if necessary. */
 export function withLifeMs(jobs: PodSource, lifeMs: number): PodSource {
   if (lifeMs >= startMs(jobs)) return { ...jobs, runFor: lifeMs - startMs(jobs) };
   const pace = lifeMs / startMs(jobs);
   return { ...jobs, bindAfter: jobs.bindAfter * pace, statusEvery: jobs.statusEvery * pace, runFor: 0 };
 }
 
-/** The writes until the job runs, and those at its end. */
+/** Builds a pod's writes in two groups: those at startup, and those when the job ends. */
 export function podParts(
   context: ModelContext,
   source: PodSource,

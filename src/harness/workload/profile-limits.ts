@@ -1,8 +1,8 @@
-/** Checks a profile against the limits of inputs, after includes, cluster size and scaling have multiplied its numbers. */
+/** Checks a profile against the input limits, after includes, cluster size and scaling have multiplied its numbers. */
 import { assertWithin, INPUT_LIMITS, type InputLimit } from '../../common/base/input-limits.ts';
 import type { Profile } from './profile.ts';
 
-/** `name` stands for the profile in errors. Throws UsageError. */
+/** Throws UsageError if the profile exceeds a limit. `name` identifies the profile in the error. */
 export function assertProfileLimits(profile: Profile, name: string): void {
   const check = (limit: InputLimit, field: string, ...parts: number[]): void =>
     assertWithin(limit, Math.round(parts.reduce((sum, part) => sum + part, 0)), `${name}: ${field}`);

@@ -1,4 +1,4 @@
-/** The format of a profile: its schema, and one-line errors for profiles that do not match it. */
+/** The profile schema, and one-line validation errors. */
 import { z } from 'zod';
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { isEmptyValue, mistakeText } from '../../common/base/schema-mistakes.ts';
@@ -17,33 +17,36 @@ const WatchSchema = z.strictObject({
   count: PositiveSchema.default(1),
   /** `all`: each watches the whole resource, as a watch cache does. `one`: each watches one key, as a kubelet does. */
   scope: z.enum(['all', 'one']).default('all'),
-  /** False: a client watches objects that kube-apiserver does not cache, such as events. */
+  /** Set to false for a direct watch on objects that kube-apiserver does not cache, such as events. */
   cached: z.boolean().default(true),
   /** Sends RequestProgress this often, as kube-apiserver does for consistent reads from its cache. */
   progressEvery: DurationSchema.optional(),
-  /** A slow client: it reads one response in this time. The rest waits in etcd. */
+  /** Simulates a slow client that reads one response per interval. The remaining events queue up in etcd. */
   readEvery: DurationSchema.optional(),
-  /** Starts this many revisions before the load, in the preload. Such watches open one after the other during the load. */
+  /** Starts this many revisions before the end of the preload. Such watches open one at a time during the workload. */
   behind: PositiveSchema.optional(),
 });
 
-/** Something that is done to the members. `at` counts from the end of the warm-up. */
+/** A maintenance operation or fault. `at` is relative to the end of the warm-up. */
 const ActionSchema = z.strictObject({
   at: DurationSchema,
   /**
-   * `defragment`: one member after the other. `kill-leader`, `pause-leader`: SIGKILL or SIGSTOP; the member is down `for` this
-   * time. `restart-members`: one after the other, each down `for` this time. `recover-space`: compact, defragment, disarm.
-   * `compact`: the history from before the load.
+   * `defragment` and `restart-members` handle one member at a time. `kill-leader` and `pause-leader` send SIGKILL or
+   * SIGSTOP. `for` is how long a member stays down. `recover-space` compacts, defragments and disarms the alarm.
+   * `compact` discards the history from before the workload.
    */
   do: z.enum(['defragment', 'kill-leader', 'pause-leader', 'restart-members', 'recover-space', 'compact']),
   for: DurationSchema.default(0),
 });
 
-/** `total` or a class of requests, and one of its figures; or a storage size. Checked here, because otherwise only a run would find a typo. */
+/**
+ * Matches a statistic of `total` or of a request class, or a storage size. Validating it here catches typos before a
+ * run.
+ */
 const THRESHOLD_METRIC =
   /^server\.(?:dbSize|dbInUse|walSize)Bytes$|^(?:total|operations\..+)\.(?:scheduled|completed|errors|skipped|conflicts|ratePerS|errorShare|completedShare|errorsByCode\.[A-Z_]+|(?:response|service)Ms\.(?:count|min|p(?:[1-9]\d*|[1-9]\d?\.\d+)|max|mean|stdDev))$/;
 
-/** A run passes only if all thresholds hold. */
+/** A pass/fail criterion. A run passes only if it meets all thresholds. */
 export const ThresholdSchema = z.strictObject({
   metric: z
     .string()
@@ -65,7 +68,7 @@ const VALUE_UNITS = [
   { metric: /./, dimension: NUMBER, unit: '', example: '10' },
 ];
 
-/** In a profile, the value may have the unit of its metric. */
+/** A threshold as written in a profile, where the value may include a unit. */
 const WrittenThresholdSchema = ThresholdSchema.extend({ value: z.union([z.number(), z.string()]) }).transform(
   (threshold, context): z.infer<typeof ThresholdSchema> => {
     const { dimension, unit, example } = VALUE_UNITS.find(({ metric }) => metric.test(threshold.metric))!;
@@ -78,8 +81,8 @@ const WrittenThresholdSchema = ThresholdSchema.extend({ value: z.union([z.number
 );
 
 /**
- * What changes as soon as one parameter is set, so that the load without parameters can stay as it is. Objects, sources and watches are
- * added, or replace those of the same name. The other keys replace those of the profile.
+ * Overrides that apply once any parameter is set, so that the default workload can stay unchanged. Objects, sources and
+ * watches are added, or replace those with the same name. Other keys replace the profile's.
  */
 const WhenSetSchema = z.strictObject({
   description: z.string().optional(),
@@ -90,7 +93,7 @@ const WhenSetSchema = z.strictObject({
   watches: z.array(WatchSchema).default([]),
 });
 
-/** What `etcdmark learn` knows about the cluster beyond the workload. Only a plan reads it. */
+/** Facts that `etcdmark learn` records about the cluster besides its workload. Only `plan` reads them. */
 const LearnedSchema = z.strictObject({
   /** How long the writes were watched. */
   duration: DurationSchema,
@@ -104,22 +107,22 @@ const ProfileSchema = z.strictObject({
   schemaVersion: z.literal(PROFILE_SCHEMA_VERSION),
   name: NameSchema,
   description: z.string(),
-  /** What a real cluster would have too. Results repeat it. */
+  /** Real traffic that the workload does not model. Copied into results. */
   leavesOut: z.string().optional(),
   learned: LearnedSchema.optional(),
-  /** What `--set NAME=VALUE` can change. `$NAME` stands for its value. */
+  /** Values that `--set NAME=VALUE` can change, referenced as `$NAME`. */
   parameters: ParametersSchema.optional(),
   /** Adds the sources, objects, watches and actions of other profiles. `scale` multiplies their rates and counts. */
   include: z
     .array(z.strictObject({ profile: NameSchema, scale: numeric(z.number().positive()).prefault(1) }))
     .default([]),
-  /** The size of the simulated cluster. It multiplies rates and counts that are `per` node or pod. */
+  /** The size of the simulated cluster, which multiplies rates and counts marked `per` node or pod. */
   cluster: z
     .strictObject({ nodes: PositiveSchema.prefault(1), pods: PositiveSchema.prefault(1) })
     .default({ nodes: 1, pods: 1 }),
-  /** Load before the measurement, at the level at which the first phase starts. */
+  /** Duration of unmeasured load before the first phase, at that phase's starting level. */
   warmup: DurationSchema.default(0),
-  /** If empty, the load lasts for one rollout, or until all jobs were replaced. */
+  /** If empty, the workload runs for one rollout, or until every job has been replaced. */
   phases: z.array(PhaseSchema),
   objects: z.record(NameSchema, ObjectSchema).default({}),
   sources: z.array(SourceSchema).default([]),
@@ -141,20 +144,23 @@ export interface Pipelines {
   /** Undefined if the pods have the size of the profile's object. */
   readonly podBytes: number | undefined;
   readonly keptMs: number;
-  /** Names in the profile's `objects`: all that belong to the jobs. */
+  /** Names of all profile objects that belong to the jobs. */
   readonly objects: readonly string[];
-  /** Those whose size matters, and was not given. */
+  /** The objects whose size matters but was not specified. */
   readonly assumed: readonly string[];
-  /** Those of finished jobs. There would be `count` of them, but Kubernetes keeps no more than `most`. */
+  /** The objects of finished jobs. There would be `count` of them, but Kubernetes keeps at most `most`. */
   readonly finished: readonly { readonly object: string; readonly count: number; readonly most?: number }[];
 }
 
 export type Profile = Omit<z.infer<typeof ProfileSchema>, 'whenSet'> & {
   /** The parameters of this profile that the user has set. */
   readonly set?: Readonly<Record<string, string>>;
-  /** The jobs of Tekton or Argo that some of the sources stand for. */
+  /** The Tekton or Argo jobs that some of the sources were expanded from. */
   readonly pipelines?: Pipelines;
-  /** The objects that stand for a usual cluster of the size in `cluster`. The others are a load on top of it. */
+  /**
+   * The objects that represent a typical cluster of the size in `cluster`. The others belong to the workload on top of
+   * it.
+   */
   readonly usualObjects?: readonly string[];
 };
 export type WatchGroup = z.infer<typeof WatchSchema>;
@@ -165,7 +171,7 @@ export function profileJsonSchema(): Readonly<Record<string, unknown>> {
   return z.toJSONSchema(ProfileSchema, {
     io: 'input',
     reused: 'ref',
-    // A parameter can stand for a quantity or a choice.
+    // Allow a parameter reference in place of any quantity or enum value.
     override: ({ jsonSchema }) => {
       const { pattern, enum: choices, examples } = jsonSchema;
       if (examples !== undefined && pattern !== undefined && !pattern.endsWith(REFERENCE.source)) {
@@ -179,8 +185,8 @@ export function profileJsonSchema(): Readonly<Record<string, unknown>> {
 }
 
 /**
- * Checks `data`, a parsed YAML document. `where` names it in errors. With `set`, the values of some parameters, it is the profile with its
- * `whenSet`. Throws UsageError with one line if it is not valid.
+ * Validates `data`, a parsed YAML document. `where` identifies it in errors. If `set` is given, its parameter values
+ * and the profile's `whenSet` are applied. Throws a one-line UsageError if the profile is invalid.
  */
 export function parseProfile(data: unknown, where: string, set?: Readonly<Record<string, string>>): Profile {
   if (!isRecord(data)) {
@@ -198,7 +204,7 @@ export function parseProfile(data: unknown, where: string, set?: Readonly<Record
   const [first] = profileMistakes(data);
   if (first !== undefined) throw new MistakeError(first.path, `${where}: ${first.text}`);
   const filled = fillParameters(data, set ?? {});
-  // The defaults are right, so any mistake now is in a value that was set.
+  // The defaults are valid, so any error now comes from a --set value.
   const [wrong] = set === undefined ? [] : schemaMistakes(filled.data);
   if (wrong !== undefined) {
     const place = wrong.path.join('.');
@@ -228,7 +234,7 @@ function changedBy(whenSet: z.infer<typeof WhenSetSchema>, profile: Profile): Pr
   };
 }
 
-/** Where a part of the profile with its `whenSet` is written in `data`. */
+/** Maps a path in the profile with `whenSet` applied back to its location in `data`. */
 export function pathWhenSet(data: unknown, path: readonly PropertyKey[]): readonly PropertyKey[] {
   const [key = '', part = '', ...rest] = path;
   const changed = valueAt(['whenSet', key], data);
@@ -240,7 +246,7 @@ export function pathWhenSet(data: unknown, path: readonly PropertyKey[]): readon
   return [key, own.indexOf(kept[Number(part) - changed.length]), ...rest];
 }
 
-/** Everything that is wrong in the parameters, or does not match the schema when they have their defaults. */
+/** Lists all parameter errors, and all schema errors with the parameters at their defaults. */
 export function profileMistakes(written: unknown): readonly Mistake[] {
   const { data, mistakes } = fillParameters(written, {});
   const places = mistakes.map(({ path }) => path.join('.'));
@@ -250,7 +256,7 @@ export function profileMistakes(written: unknown): readonly Mistake[] {
 function schemaMistakes(data: unknown): readonly Mistake[] {
   const issues = (ProfileSchema.safeParse(data, { error: issueText }).error?.issues ?? []).map(mostRelevant);
   const unknown = issues.filter((issue) => issue.code === 'unrecognized_keys');
-  // A misspelt key causes two errors: one unknown key and one missing key. The unknown key explains both.
+  // A misspelled key causes two errors: one unknown key and one missing key. The unknown key explains both.
   const others = issues.filter(
     (issue) =>
       issue.code !== 'unrecognized_keys' &&
@@ -265,7 +271,7 @@ function schemaMistakes(data: unknown): readonly Mistake[] {
 
 type Issue = z.core.$ZodIssue;
 
-/** Where the error is, what is wrong, and what is allowed. */
+/** Formats an issue: its location, what is wrong, and what is allowed. */
 function describeIssue(issue: Issue, data: unknown): string {
   const place = issue.path.length === 0 ? '' : `${issue.path.map(String).join('.')}: `;
   if (issue.code === 'invalid_union' && 'options' in issue && Array.isArray(issue.options)) {
@@ -273,7 +279,7 @@ function describeIssue(issue: Issue, data: unknown): string {
   }
   if (issue.code === 'invalid_type' && valueAt(issue.path, data) === undefined) return `${place}missing`;
   if (issue.code === 'invalid_value') {
-    // YAML takes a bare > for the start of a folded text.
+    // YAML reads an unquoted > as the start of a folded scalar.
     const quotes = issue.values.includes('>') ? ' (in quotes)' : '';
     return `${place}${describeValue(valueAt(issue.path, data))}; allowed: ${issue.values.map(String).join(', ')}${quotes}`;
   }
@@ -292,12 +298,12 @@ function mostRelevant(issue: Issue): Issue {
   return inner.toSorted((a, b) => relevanceOf(b) - relevanceOf(a))[0] ?? issue;
 }
 
-/** A wrong type often means only that another branch was intended. */
+/** Ranks issues by depth. Type errors rank lower, because they often just mean that another branch was intended. */
 function relevanceOf(issue: Issue): number {
   return issue.path.length * 2 + (issue.code === 'invalid_type' ? 0 : 1);
 }
 
-/** Only while zod parses does an issue know its object, and so the keys that are allowed. */
+/** Formats an issue during parsing, which is the only time that zod exposes the object schema and thus the allowed keys. */
 function issueText(issue: z.core.$ZodRawIssue): string {
   if (issue.code !== 'unrecognized_keys' || !(issue.inst instanceof z.ZodObject)) return mistakeText(issue);
   const unknown = issue.keys.map((key) => `"${key}"`).join(', ');

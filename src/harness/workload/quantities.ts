@@ -12,11 +12,11 @@ import {
   type Dimension,
 } from '../../common/base/units.ts';
 
-/** In milliseconds. */
+/** A duration, parsed to milliseconds. */
 export const DurationSchema = withUnit('duration', DURATION_MS, 'ms, s, m, h, d', '10s');
-/** Per second. */
+/** A rate, parsed to events per second. */
 export const RateSchema = withUnit('rate', RATE_PER_S, '/s, /min, /h', '200/s');
-/** In bytes. */
+/** A size, parsed to bytes. */
 export const SizeSchema = withUnit('size', SIZE_BYTES, 'B, kB, MB, GB, KiB, MiB, GiB', '4KiB');
 
 const IN_PERCENT = 'must be a percentage, such as "5%"';
@@ -29,7 +29,10 @@ export const ShareSchema = numeric(z.number().min(0).max(1), {
 export const PositiveSchema = numeric(z.int().positive(), COUNT);
 export const CountSchema = numeric(z.int().nonnegative(), COUNT);
 
-/** A number, or a text such as `20k`. Give it a default with `prefault`, because the JSON Schema leaves out `default`. */
+/**
+ * Accepts a number, or a string such as `20k`. Use `prefault` to give it a default, because the JSON Schema omits
+ * `default`.
+ */
 export function numeric(schema: z.ZodType<number, number>, dimension = NUMBER): z.ZodType<number, number | string> {
   const written = z.string().transform(reader(parserOf(dimension), (text) => `"${text}" is not a number`));
   return z.union([schema, written.pipe(schema)]);
@@ -51,7 +54,7 @@ function withUnit(name: string, dimension: Dimension, usual: string, example: st
     .transform(reader(parserOf(dimension), mistake));
 }
 
-/** Makes an issue of a text that `parse` cannot read. */
+/** Creates a zod transform that reports an issue if `parse` cannot read the string. */
 export function reader(parse: Parse, mistake: (text: string) => string, path: string[] = []) {
   return (text: string, context: z.RefinementCtx): number => {
     try {

@@ -22,7 +22,10 @@ import {
 import { CountSchema } from './quantities.ts';
 
 const CONSISTENCY = {
-  /** The member answers from its own data, which can be stale, and does not ask the leader. kube-apiserver never reads so. */
+  /**
+   * The member responds from its local data, which can be stale, without contacting the leader. kube-apiserver never
+   * does this.
+   */
   serializable: z.boolean().optional(),
 };
 
@@ -30,7 +33,7 @@ interface Consistency {
   readonly serializable?: boolean | undefined;
 }
 
-/** Serializable reads are a class of their own, because they are much quicker. */
+/** Applies the consistency option. Serializable reads get their own request class, because they are much faster. */
 function withConsistency(call: Call, { serializable }: Consistency): Call {
   if (!serializable || call.method !== 'range') return call;
   return { ...call, class: `serializable ${call.class}`, request: { ...call.request, serializable } };
@@ -54,9 +57,9 @@ export const listModel = objectModel({
   fields: {
     /** Source: the page size of kubectl and of client-go's pager. */
     page: CountSchema.default(500),
-    /** Lists at a revision that is read before, as kube-apiserver does to compare its cache with etcd. */
+    /** Reads the current revision first and lists at it, as kube-apiserver does to compare its cache with etcd. */
     exact: z.boolean().default(false),
-    /** Moves the first list into the measured time, however short the run is. */
+    /** Moves the first list into the measurement period, however short the run is. */
     atLeastOnce: z.boolean().optional(),
     ...CONSISTENCY,
   },
@@ -103,7 +106,7 @@ export const watchModel = objectModel({
   picks: () => NO_OBJECT,
   start: (source, { keyspace }) => {
     const { resourcePrefix, kind } = keyspace.of(source.object);
-    // The start revision 0 stands for the current one.
+    // Start revision 0 means the current revision.
     const request = { ...watchRequest(resourcePrefix, 0, false), startRevision: 0 };
     const call: Call = { class: `watch ${kind.resource}`, method: 'watch', request };
     return () => once(call);
@@ -126,7 +129,10 @@ export function listCall(space: ObjectSpace, from: ByteString, limit: number, re
   };
 }
 
-/** A Range of the resource's name, which is no key. kube-apiserver waits until its cache has the revision of the answer. */
+/**
+ * Reads only the current revision, with a Range on a key that does not exist. kube-apiserver then waits for its cache
+ * to reach that revision.
+ */
 function revisionCall({ classes, resourcePrefix }: ObjectSpace): Call {
   return getCall(classes.revision, resourcePrefix.slice(0, -1));
 }

@@ -6,7 +6,7 @@ import type { Call, Operation, Step } from './model.ts';
 import { modelOf } from './models.ts';
 import type { Profile } from './profile.ts';
 
-/** Gives the steps of each operation. A step is valid only until the next one. */
+/** Returns a function that yields the steps of an operation. A step is valid only until the next one. */
 export function rehearsal(profile: Profile, keyspace: Keyspace): (operation: Operation) => Iterable<Step> {
   const ledger = newLedger(keyspace.objects.map(({ kind }) => kind.preload));
   const existing = new Set<ByteString>();

@@ -8,9 +8,9 @@ import { type Life, type Rollout, ROLLOUT_RESOURCES, type RolloutResource, simul
 import { NameSchema } from './schema.ts';
 import { afterGet, createObject, deleteObject, updateObject, writeLeased } from './write-models.ts';
 
-/** Every generator keeps all writes of a rollout in its memory: about a million for this many pods. */
+/** Every generator keeps all writes of a rollout in memory, which is about a million writes for this many pods. */
 const MOST_PODS = 50_000;
-/** Source: assumed; a phase needs some time. */
+/** Source: assumed. A phase must have a nonzero duration. */
 const LEAST_ROUND_MS = 1_000;
 
 const fields = {
@@ -23,7 +23,7 @@ const fields = {
   /** `new`: the Deployments do not exist yet. `image`: they exist, and all their pods are replaced. */
   change: z.enum(['new', 'image']),
   controllerQps: QpsSchema.prefault(DEFAULT_CONTROLLER_QPS),
-  /** From the binding of a pod until it is ready. */
+  /** Time from a pod's binding until it is ready. */
   podStart: DurationSchema,
   kubelet: KubeletSchema,
 };
@@ -67,7 +67,7 @@ export const rolloutModel = roundModel({
     isAmongCount: false,
     start: () => {
       const { lives, counts } = rolloutOf(source);
-      // What one round has created are the old objects of the next.
+      // The objects that one round creates are the old objects in the next round.
       return (n) => {
         const { object, resource } = lives[n % lives.length]!;
         return object + Math.floor(n / lives.length) * counts[resource].created;
@@ -98,7 +98,7 @@ function writeOf({ resource, isCreated, isDeleted, writesAtMs }: Life, subject: 
   return step === 0 && (resource === 'deployments' || isDeleted) ? afterGet(subject, write) : write;
 }
 
-/** The name in the profile's `objects` for each resource. */
+/** Maps each resource type to its name in the profile's `objects`. */
 export function kindsOf(source: RolloutSource): Record<RolloutResource, string> {
   const { object, replicaSetObject, podObject, eventObject } = source;
   return { deployments: object, replicasets: replicaSetObject, pods: podObject, events: eventObject };
@@ -106,7 +106,10 @@ export function kindsOf(source: RolloutSource): Record<RolloutResource, string> 
 
 let latest: { readonly terms: string; readonly rollout: Rollout } | undefined;
 
-/** With an etcd that takes no time. The schedule must not depend on the target, or a slow one would get less load. */
+/**
+ * Simulates the rollout with zero etcd latency. The schedule must not depend on the target, or a slow target would get
+ * less load.
+ */
 export function rolloutOf(source: RolloutSource): Rollout {
   const { deployments, replicas, change, controllerQps, podStart, kubelet } = source;
   const terms = [deployments, replicas, change, controllerQps, podStart, kubelet].join();
@@ -118,7 +121,7 @@ export function roundMsOf(source: RolloutSource): number {
   return Math.max(LEAST_ROUND_MS, Math.floor(rolloutOf(source).endMs) + 1);
 }
 
-/** 1 unless the rates were scaled. */
+/** Returns the playback speed, which is 1 unless the rates were scaled. */
 function speedOf(source: RolloutSource): number {
   return (source.arrivals.rate * roundMsOf(source)) / 1_000;
 }

@@ -1,9 +1,10 @@
 /**
- * What Kubernetes writes, and when, after Deployments are applied. The controllers are simulated, because the writes of one Deployment
- * are not a fixed number: statuses merge while a controller is behind, conflicts use up its rate limit, and events are dropped.
+ * Simulates which writes Kubernetes sends, and when, after Deployments are applied. The number of writes per Deployment
+ * is not fixed: status updates merge while a controller is behind, conflicts consume its rate limit, and events are
+ * dropped.
  *
- * Source: pkg/controller/deployment and pkg/controller/replicaset of Kubernetes 1.34, with the default RollingUpdate of 25 %.
- * `npm run bench -- control-plane` compares the outcome with a real control plane.
+ * Source: pkg/controller/deployment and pkg/controller/replicaset in Kubernetes 1.34, with the default RollingUpdate of
+ * 25%. `npm run bench -- control-plane` compares the outcome with a real control plane.
  */
 import { type Client, eventRecorder, limitedClient, SimulatedTime, type Task, workQueue } from './control-loop.ts';
 import { KUBELET_WRITES } from './kubernetes.ts';
@@ -13,7 +14,7 @@ export interface RolloutTerms {
   readonly replicas: number;
   readonly change: 'new' | 'image';
   readonly controllerQps: number;
-  /** From the binding of a pod until it is ready, in milliseconds. */
+  /** Time from a pod's binding until it is ready, in milliseconds. */
   readonly podStart: number;
   readonly kubelet: keyof typeof KUBELET_WRITES;
 }
@@ -24,39 +25,42 @@ export type RolloutResource = (typeof ROLLOUT_RESOURCES)[number];
 /** The writes of one object. */
 export interface Life {
   readonly resource: RolloutResource;
-  /** Those that exist before the rollout have the lowest numbers. */
+  /** The object number. Objects that exist before the rollout have the lowest numbers. */
   readonly object: number;
   readonly isCreated: boolean;
-  /** By its last write. */
+  /** Whether the object's last write deletes it. */
   isDeleted: boolean;
   readonly writesAtMs: number[];
 }
 
-/** The objects of a resource that exist before and that are created, all its writes, and those that only a real kubelet sends. */
+/** Per resource type: existing objects, created objects, all writes, and the writes that only a real kubelet sends. */
 type Counts = Record<'existing' | 'created' | 'writes' | 'kubeletWrites', number>;
 
 export interface Rollout {
-  /** In the order of their first writes. */
+  /** The objects, ordered by their first write. */
   readonly lives: readonly Life[];
   readonly counts: Readonly<Record<RolloutResource, Readonly<Counts>>>;
   /** When the last Deployment is complete. */
   readonly readyMs: number;
-  /** The last write. Events can come long after `readyMs`. */
+  /** Time of the last write. Events can be written long after `readyMs`. */
   readonly endMs: number;
 }
 
-/** Source: kube-controller-manager, --kube-api-burst. Whoever raises the limit above it is assumed to raise the burst too. */
+/**
+ * Source: kube-controller-manager, --kube-api-burst. Users who raise the QPS above this are assumed to raise the burst
+ * too.
+ */
 const CONTROLLER_BURST = 30;
 /** Source: kube-controller-manager, --concurrent-deployment-syncs and --concurrent-replicaset-syncs. */
 const WORKERS = 5;
-/** Source: kube-scheduler, clientConnection. They are assumed to be raised with the controllers' limit. */
+/** Source: kube-scheduler, clientConnection. These limits are assumed to be raised along with the controllers' limit. */
 const SCHEDULER_QPS = 50;
 const SCHEDULER_BURST = 100;
 /** The pods that one sync of a ReplicaSet creates or deletes. Source: BurstReplicas. */
 const MOST_PODS_PER_SYNC = 500;
 /** maxSurge, rounded up, and maxUnavailable, rounded down. */
 const ROLLING_SHARE = 0.25;
-/** What a request takes besides its time in etcd. Source: assumed. */
+/** Request latency outside etcd. Source: assumed. */
 const APISERVER_MS = 5;
 
 interface Stored {
@@ -75,13 +79,13 @@ interface ReplicaSet extends Stored {
   readonly owner: Deployment;
   /** spec.replicas. */
   wanted: number;
-  /** `wanted` stands for observedGeneration. */
+  /** The ReplicaSet's status. `wanted` represents observedGeneration. */
   status: { readonly wanted: number | undefined; readonly replicas: number; readonly ready: number };
   readonly pods: Life[];
   readyPods: number;
 }
 
-/** `etcdMs`: how long etcd takes for a write. */
+/** Simulates a rollout. `etcdMs` is etcd's write latency. */
 export function simulateRollout(terms: RolloutTerms, etcdMs: number): Rollout {
   return new Simulation(terms, APISERVER_MS + etcdMs).run();
 }
@@ -106,7 +110,7 @@ class Simulation {
     this.terms = terms;
     this.requestMs = requestMs;
     const { controllerQps } = terms;
-    // A finite burst, so that a simulation without a limit divides no infinity by another.
+    // Keep the burst finite, so that a simulation without a rate limit does not divide Infinity by Infinity.
     const burstOf = (usual: number): number => Math.max(usual, Math.min(controllerQps, Number.MAX_SAFE_INTEGER));
     const controller = (): Client => limitedClient(this.time, controllerQps, burstOf(CONTROLLER_BURST), requestMs);
     const scheduler = (): Client =>
@@ -153,7 +157,10 @@ class Simulation {
     }
   }
 
-  /** It decides on what it has read at its start, however long it then waits for the rate limit. */
+  /**
+   * Syncs a Deployment. Decisions use the state read at the start, however long the sync then waits for the rate
+   * limiter.
+   */
   private *syncDeployment(deployment: Deployment): Task {
     const { replicas } = this.terms;
     const { version } = deployment;
@@ -187,7 +194,7 @@ class Simulation {
     this.storeReplicaSet(owner.fresh);
     const created = { ...owner.fresh };
     this.recordScaling(owner);
-    // The revision and the condition Progressing.
+    // This write sets the revision annotation and the Progressing condition.
     yield this.clients.deployments();
     this.storeDeployment(owner);
     return created;
@@ -211,7 +218,7 @@ class Simulation {
     return true;
   }
 
-  /** The status that it writes is that from before its own creations and deletions. */
+  /** Syncs a ReplicaSet. The status that it writes reflects the state before its own creations and deletions. */
   private *syncReplicaSet(set: ReplicaSet): Task {
     const { version, wanted, status: before } = set;
     const status = { wanted, replicas: set.pods.length, ready: set.readyPods };
@@ -226,7 +233,7 @@ class Simulation {
     if (before.wanted === wanted && before.replicas === status.replicas && before.ready === status.ready) return;
     yield this.clients.replicaSets();
     if (set.version !== version) {
-      // After a conflict it reads the ReplicaSet, and tries once more.
+      // After a conflict, the controller rereads the ReplicaSet and retries once.
       yield this.clients.replicaSets();
       const read = set.version;
       yield this.clients.replicaSets();
@@ -236,7 +243,7 @@ class Simulation {
     this.storeReplicaSet(set);
   }
 
-  /** Requests of the ReplicaSet controller in parallel. Returns when the last is answered. */
+  /** Sends ReplicaSet controller requests in parallel, and returns the time of the last response. */
   private atOnce(requests: number, effect: () => void): number {
     let lastMs = this.time.nowMs;
     for (let i = 0; i < requests; i++) this.time.at((lastMs = this.clients.replicaSets()), effect);
@@ -281,7 +288,7 @@ class Simulation {
     });
   }
 
-  /** Evenly over `withinMs`. No controller waits for these writes. */
+  /** Spreads the kubelet's writes evenly over `withinMs`. No controller waits for them. */
   private writeAsKubelet(pod: Life, statuses: number, events: number, withinMs: number): void {
     const spread = (count: number, write: () => void): void => {
       for (let i = 1; i <= count; i++) this.time.at(this.time.nowMs + (withinMs * i) / (count + 1), write);

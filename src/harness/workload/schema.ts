@@ -1,4 +1,4 @@
-/** The parts that profiles are written in: phases, arrivals and kinds of objects. */
+/** Schemas for the building blocks of profiles: phases, arrivals and objects. */
 import { z } from 'zod';
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
 
@@ -19,7 +19,7 @@ export const NameSchema = z
     'must contain only lowercase letters, digits and dashes, and start with a letter or digit',
   );
 
-/** What each value begins with: see value.ts. */
+/** Size of the stamp at the start of each value. See value.ts. */
 export const STAMP_BYTES = 24;
 
 const phaseDuration = DurationSchema.refine((ms) => ms > 0, { error: 'the phase duration must be greater than 0' });
@@ -27,7 +27,7 @@ const phaseDuration = DurationSchema.refine((ms) => ms > 0, { error: 'the phase 
 const named = { name: NameSchema, duration: phaseDuration };
 const level = numeric(z.number().nonnegative());
 
-/** One part of the load. `level` multiplies the rate of every source whose pace is `phases`. */
+/** One stage of a workload. `level` multiplies the rate of every source whose pace is `phases`. */
 export const PhaseSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('hold'), ...named, level: level.prefault(1) }),
   z.strictObject({ kind: z.literal('ramp'), ...named, from: level, to: level }),
@@ -48,7 +48,7 @@ export function endsOf(phase: Phase): { from: number; to: number } {
   }
 }
 
-/** When operations start. All kinds except `closed` are open loops: the schedule does not wait for answers. */
+/** When operations start. All kinds except `closed` are open loops: the schedule does not wait for responses. */
 export const ArrivalsSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('constant'), rate: RateSchema }),
   z.strictObject({ kind: z.literal('poisson'), rate: RateSchema }),
@@ -68,9 +68,9 @@ export type Arrivals = z.infer<typeof ArrivalsSchema>;
 /** Multiplies a rate or a count by the number of nodes or pods of the cluster. */
 export const PerSchema = z.enum(['node', 'pod']).optional();
 
-/** A request holds more than the value, so a value must be smaller than etcd's limit for requests. */
+/** A request contains more than the value, so a value must be smaller than etcd's request size limit. */
 const MOST_VALUE_BYTES = DEFAULT_MAX_REQUEST_BYTES - 1024;
-/** Every value starts with a stamp. */
+/** A value size. The minimum is the size of the stamp that every value starts with. */
 export const valueSize = SizeSchema.refine((bytes) => bytes >= STAMP_BYTES && bytes <= MOST_VALUE_BYTES, {
   error: `the value size must be between ${STAMP_BYTES} B and ${MOST_VALUE_BYTES} B`,
 });
@@ -92,7 +92,7 @@ const MeasuredSizeSchema = z
     { error: 'size must satisfy min <= p10 <= p25 <= p50 <= p75 <= p90 <= p99 <= max' },
   );
 
-/** A kind of object: where its keys are, how many there are, how large and how random its values are. */
+/** Defines a kind of object: its key location, count, value size and entropy. */
 export const ObjectSchema = z.strictObject({
   /** The resource in the key: `pods` in /registry/pods/default/x. */
   resource: z
@@ -101,11 +101,11 @@ export const ObjectSchema = z.strictObject({
       /^[a-z\d][a-z\d./-]*$/,
       'must contain only lowercase letters, digits, dots, slashes and dashes, and start with a letter or digit',
     ),
-  /** 0: the keys contain no namespace. */
+  /** Number of namespaces. With 0, keys contain no namespace. */
   namespaces: CountSchema.prefault(0),
   /** How many objects sources can choose from. Sources that create new objects number them from here. */
   count: CountSchema.prefault(0),
-  /** How many of them are written before the load starts. */
+  /** How many of those objects are written before the workload starts. */
   preload: CountSchema.prefault(0),
   per: PerSchema,
   size: z.union([
@@ -113,7 +113,7 @@ export const ObjectSchema = z.strictObject({
     z.strictObject({ p50: valueSize, p99: valueSize, max: valueSize }).refine((s) => s.p50 <= s.p99 && s.p99 <= s.max, {
       error: 'size must satisfy p50 <= p99 <= max',
     }),
-    /** Sizes that were measured, in ascending order. Between them, sizes are interpolated. */
+    /** Measured size percentiles, in ascending order. Sizes in between are interpolated. */
     MeasuredSizeSchema,
   ]),
   /** Share of random bytes. The rest is text that repeats, as in real objects. */

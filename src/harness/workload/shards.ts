@@ -1,11 +1,14 @@
-/** Divides a plan among generators, so that any number of them sends the same load. */
+/** Divides a plan among generators, so that any number of them sends the same workload. */
 import { NO_OBJECT, type Operation } from './model.ts';
 import { recordOf, type Source } from './models.ts';
 import type { ArrivalStream, OperationPlan } from './plan.ts';
 import type { Profile } from './profile.ts';
 import { endsOf } from './schema.ts';
 
-/** The part that one of `shards` generators runs. One generator sends all writes of an object, so that it knows the object's revision. */
+/**
+ * Returns the part of the plan for one of `shards` generators. All writes to an object go through one generator, so
+ * that it knows the object's revision.
+ */
 export function shardOfPlan(plan: OperationPlan, profile: Profile, shard: number, shards: number): OperationPlan {
   if (shards === 1) return plan;
   const writers = writingShards(profile, shards);
@@ -41,20 +44,29 @@ export function shardOfPlan(plan: OperationPlan, profile: Profile, shard: number
   };
 }
 
-/** How many generators divide the objects among them. One without a client of a closed loop would never write its objects. */
+/**
+ * Returns how many generators share the objects. A generator with no closed-loop client would never write its objects,
+ * so it gets none.
+ */
 export function writingShards(profile: Profile, shards: number): number {
   const writing = profile.sources.filter((source) => ownedObjects(profile, source) !== undefined);
   return Math.min(shards, ...writing.map((source) => steadyClients(profile, source)));
 }
 
-/** The clients of a closed loop that send in its quietest phase. A ramp only passes through lower levels. */
+/**
+ * Returns how many closed-loop clients are active in the quietest phase. A ramp counts at its peak, because it only
+ * passes through lower levels.
+ */
 function steadyClients({ phases }: Profile, { arrivals }: Source): number {
   if (arrivals.kind !== 'closed') return Infinity;
   const levels = arrivals.rate === undefined ? phases.map((phase) => Math.max(...Object.values(endsOf(phase)))) : [];
   return Math.max(1, Math.floor(arrivals.clients * Math.min(1, ...levels.filter((level) => level > 0))));
 }
 
-/** How many objects the generators divide among them. Undefined for a source that only reads. The compactor has one key. */
+/**
+ * Returns how many of a source's objects are divided among the generators, or undefined for a read-only source. The
+ * compactor has one key.
+ */
 function ownedObjects({ objects }: Profile, source: Source): number | undefined {
   if (source.model === 'compact') return 1;
   const picker = recordOf(source).picks(source);

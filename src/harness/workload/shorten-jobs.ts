@@ -1,15 +1,18 @@
 /**
- * Shortens a profile in which a burst starts jobs and a final pause lets them end. The burst keeps its length and the jobs end sooner, so
- * that as many run at a time, at the same rates, and the load ends on time.
+ * Shortens a profile in which a burst starts jobs and a final pause lets them finish. The burst keeps its length and
+ * the jobs get shorter, which preserves concurrency and rates while the workload ends on time.
  */
 import { startMs, withLifeMs } from './pod-model.ts';
 import type { Profile } from './profile.ts';
 import type { Phase } from './schema.ts';
 
-/** Of the time in which jobs start. Source: assumed; every phase needs some time. */
+/** The burst's maximum share of the time in which jobs start. Source: assumed. Every phase must have a nonzero duration. */
 const MOST_BURST_SHARE = 0.9;
 
-/** Undefined for any other profile, and for one that gets longer. */
+/**
+ * Returns the shortened phases and sources. Returns undefined if the profile has a different shape, or is not being
+ * shortened.
+ */
 export function shortenJobs(profile: Profile, factor: number): Pick<Profile, 'phases' | 'sources'> | undefined {
   const times = timesOf(profile);
   if (times === undefined || factor >= 1) return undefined;
@@ -26,7 +29,7 @@ export function shortenJobs(profile: Profile, factor: number): Pick<Profile, 'ph
   };
 }
 
-/** The shortest duration in which all jobs of the burst run at the same time; 0 for any other profile. */
+/** Returns the shortest duration in which all jobs of the burst overlap, or 0 if the profile has a different shape. */
 export function leastJobsDurationS(profile: Profile): number {
   const times = timesOf(profile);
   if (times === undefined) return 0;

@@ -1,9 +1,9 @@
-/** Puts the steady load of a cluster beneath a profile, without anything that both have counting twice. */
+/** Adds a cluster's steady-state traffic to a profile, without duplicating traffic that both contain. */
 import type { Source } from './models.ts';
 import type { Profile, WatchGroup } from './profile.ts';
 
 const HEARTBEATS = 'update leases/kube-node-lease';
-/** What a cluster has only once, by model and resource. */
+/** Traffic that a cluster has only once, identified by model and resource. */
 const ONCE = new Set([
   HEARTBEATS,
   'update minions',
@@ -15,14 +15,14 @@ const ONCE = new Set([
   'health',
 ]);
 
-/** Both are composed. Of a load that both have, the higher rate stays. */
+/** Merges two composed profiles. Where both have the same traffic, the higher rate wins. */
 export function withSteadyLoad(profile: Profile, steady: Profile): Profile {
   const rateIn = (whole: Profile, role: string): number =>
     whole.sources.reduce((sum, source) => sum + (roleOf(whole, source) === role ? rateOf(source) : 0), 0);
   const own = profile.sources.filter((source) => {
     const role = roleOf(profile, source);
     if (!ONCE.has(role) || rateIn(steady, role) === 0) return true;
-    // Heartbeats in the background only stand in for a number of nodes that was not known.
+    // A profile's background heartbeats are only a placeholder for an unknown node count.
     return !(role === HEARTBEATS && source.pace === 'steady') && rateIn(profile, role) >= rateIn(steady, role);
   });
   const ownRoles = own.map((source) => roleOf(profile, source)).filter((role) => ONCE.has(role));
@@ -71,7 +71,7 @@ function roleOf({ objects }: Profile, source: Source): string {
   return 'object' in source ? `${source.model} ${objects[source.object]!.resource}` : source.model;
 }
 
-/** A source without a rate is never replaced. */
+/** Returns a source's rate, or Infinity if it has none, so that such a source is never replaced. */
 function rateOf({ arrivals }: Source): number {
   return ('rate' in arrivals ? arrivals.rate : undefined) ?? Infinity;
 }

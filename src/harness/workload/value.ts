@@ -3,7 +3,7 @@
  * audit computes what the value must be:
  *
  *   0  "k8s\0"                     as the protobuf values of kube-apiserver start
- *   4  float64 LE                  when it should have been sent: CLOCK_MONOTONIC of the generator's machine, in ms
+ *   4  float64 LE                  when it should have been sent: CLOCK_MONOTONIC of the generator's host, in ms
  *  12  uint32 LE                   number of the object within its kind
  *  16  uint32 LE                   sequence number of the operation within its source
  *  20  uint8 source, uint8 step    index of the source, index of the write within the operation
@@ -17,11 +17,11 @@ import { type Random, seededRandom } from '../../common/base/random.ts';
 import { STAMP_BYTES, type ObjectKind } from './schema.ts';
 
 const MAGIC = 0x0073386b;
-/** For small values the text fits into the L1 cache. */
+/** Minimum size of the filler text. For small values, it fits in the L1 cache. */
 const LEAST_TEXT_BYTES = 16 * 1024;
 /** The number of positions in the text at which bodies start. */
 const BODY_STARTS = 64;
-/** Bodies that are kept if the sizes of values differ. */
+/** Number of cached body views when value sizes vary. */
 const MOST_VIEWS = 1_024;
 /** The 0.99 quantile of the standard normal distribution. */
 const Z99 = 2.326;
@@ -33,7 +33,7 @@ export interface Stamp {
   readonly sequence: number;
   readonly source: number;
   readonly step: number;
-  /** Earlier writes of the object. */
+  /** Number of earlier writes to the object. */
   readonly writes: number;
 }
 
@@ -58,7 +58,7 @@ export function valuesOf(kind: ValueKind, seed: number): Values {
   const isFixed = typeof kind.size === 'number' && kind.growth === 0;
   const sizeOf = (object: number, writes: number): number =>
     isFixed ? largest : Math.min(largest, Math.round(baseSize(kind, object, seed) + kind.growth * writes));
-  // Creating a view of the text costs more than copying a small body, so views are kept.
+  // Cache the views, because creating one costs more than copying a small body.
   const views = isFixed ? BODY_STARTS : MOST_VIEWS;
   const bodies = new Array<Uint8Array | undefined>(views).fill(undefined);
   const bodyOf = (object: number, size: number): Uint8Array => {
@@ -94,7 +94,7 @@ const scratchBytes = new Uint8Array(scratch.buffer);
 const NO_STAMP: Stamp = { intendedMs: 0, object: 0, sequence: 0, source: 0, step: 0, writes: 0 };
 const NO_BODY = new Uint8Array(0);
 
-/** Encoded directly into the request, because the value is often larger than the rest of the request. */
+/** A value that is encoded directly into the request, because it is often larger than the rest of the request. */
 export class StampedValue implements ByteSource {
   length = STAMP_BYTES;
   private stamp: Stamp = NO_STAMP;
@@ -123,7 +123,7 @@ export class StampedValue implements ByteSource {
   }
 }
 
-/** Little-endian. A DataView would have to be created for each request. */
+/** Writes a little-endian uint32 by hand, to avoid creating a DataView per request. */
 function writeUint32(value: number, into: Uint8Array, offset: number): void {
   into[offset] = value;
   into[offset + 1] = value >>> 8;
@@ -163,7 +163,10 @@ function baseSize(kind: ValueKind, object: number, seed: number): number {
   return Math.round(Math.min(max, Math.max(STAMP_BYTES, size)));
 }
 
-/** Any number of consecutive objects is spread evenly over all sizes, so that a few objects have the measured percentiles too. */
+/**
+ * Interpolates an object's size. Any run of consecutive objects spreads evenly over the distribution, so even a few
+ * objects match the measured percentiles.
+ */
 function measuredSize(size: MeasuredSize, object: number): number {
   const share = (0.5 + object * GOLDEN_RATIO) % 1;
   const points = [size.min, size.p10, size.p25, size.p50, size.p75, size.p90, size.p99, size.max];

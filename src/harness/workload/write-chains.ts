@@ -1,4 +1,4 @@
-/** The writes of a profile as a member's disk meets them: when they come, and how large they are. */
+/** Converts a profile into the writes that a member's disk sees, with their times and sizes. */
 import { UsageError } from '../../common/base/errors.ts';
 import { measuredMs } from './compose.ts';
 import { asPods } from './jobs-model.ts';
@@ -9,21 +9,22 @@ import { hasRounds } from './models.ts';
 import { planOperations } from './plan.ts';
 import type { Profile } from './profile.ts';
 
-/** Writes of one client: the first is due at `atMs`, and each other one when the one before it is answered. */
+/** Sequential writes from one client. The first is due at `atMs`, and each later one when the previous one completes. */
 export interface WriteChain {
   readonly atMs: number;
   readonly bytes: readonly number[];
 }
 
 const WRITES: readonly Call['method'][] = ['put', 'txn', 'compact', 'leaseGrant', 'leaseRevoke'];
-/** What a log entry has beside its value: the key three times (compare, put, read on conflict) and headers. Estimated. */
+/** Estimated WAL entry overhead besides the value: three copies of the key (compare, put, read on conflict) and headers. */
 const ENTRY_BYTES = 250;
-/** Bounds the memory. etcdctl's heaviest check has 900,000 in a minute. */
+/** Bounds memory use. The heaviest `etcdctl check perf` workload has 900,000 chains per minute. */
 export const MOST_CHAINS = 1_000_000;
 
 /**
- * One cycle of the profile at its own rates, in order of time. What operations write after the end of the cycle comes at its start, as on
- * a cluster that has had this load for long. Throws UsageError if the profile has no writes, or no rate for them.
+ * Returns one cycle of the profile's writes at its own rates, in time order. Writes that fall after the end of the
+ * cycle wrap around to its start, as on a cluster that has run this workload for a long time. Throws UsageError if the
+ * profile has no writes, or no rate for them.
  */
 export function writeChains(given: Profile, cycleMs: number, seed: number): WriteChain[] {
   const profile = fitToCycle(withoutLeadIn(given), cycleMs);
@@ -54,7 +55,10 @@ export function writeChains(given: Profile, cycleMs: number, seed: number): Writ
   return chains.sort((a, b) => a.atMs - b.atMs);
 }
 
-/** A cycle has no start: its jobs end in a later cycle, and its rollout does not wait for a warm-up. */
+/**
+ * Removes startup effects, because a cycle repeats: jobs finish in a later cycle, and a rollout does not wait for a
+ * warm-up.
+ */
 function withoutLeadIn(profile: Profile): Profile {
   if (!profile.sources.some(hasRounds)) return profile;
   const sources = profile.sources.map((source) => (source.model === 'jobs' ? asPods(source) : source));
@@ -64,8 +68,9 @@ function withoutLeadIn(profile: Profile): Profile {
 const MINUTE_MS = 60_000;
 
 /**
- * Pauses go, because they would hide a stall. Steady phases are stretched, but bursts are not: that would be another load. In a cycle
- * below a minute, bursts keep the share that they have of a minute.
+ * Fits the phases into one cycle. Pauses are removed, because they would hide a stall. Steady phases are stretched, but
+ * bursts are not, because that would change the workload. In a cycle under a minute, bursts keep the share that they
+ * have of a minute.
  */
 function fitToCycle(profile: Profile, cycleMs: number): Profile {
   const busy = profile.phases.filter(({ kind }) => kind !== 'pause');

@@ -78,16 +78,16 @@ export const replaceModel = objectModel({
     ),
 });
 
-/** An event is repeated only after this time, when its first write is surely done. Source: assumed. */
+/** An event is updated only after this delay, when its first write has certainly completed. Source: assumed. */
 const REPEAT_AFTER_MS = 2_000;
-/** Only events of this and the last such period are repeated, so that older ones expire. Source: assumed. */
+/** Only events from the current and previous period are updated, so that older ones expire. Source: assumed. */
 const REPEAT_PERIOD_MS = 300_000;
 
 function newOrRepeated(repeats: number): ObjectPicker {
   return {
     isAmongCount: false,
     start: (count, random) => {
-      /** When the latest objects were created. Those before `first` are old enough to be repeated. */
+      /** Creation times of recent objects. Those before index `first` are old enough to be updated. */
       let createdAtMs: number[] = [];
       let first = 0;
       let created = 0;
@@ -125,12 +125,12 @@ export function createObject(subject: Subject, step: number, lease?: LeaseSlot):
   return new ConditionalWrite('create', subject, step, lease);
 }
 
-/** Updates the object from its last known revision, and after a conflict from the revision in the answer. */
+/** Updates the object from its last known revision, and after a conflict from the revision in the response. */
 export function updateObject(subject: Subject, step: number, lease?: LeaseSlot): Script {
   return new ConditionalWrite('update', subject, step, lease);
 }
 
-/** Reads the object and deletes it, and after a conflict tries again from the revision in the answer. */
+/** Reads the object and deletes it, and after a conflict tries again from the revision in the response. */
 export function deleteObject(subject: Subject): Script {
   return afterGet(subject, new ConditionalWrite('delete', subject, 0));
 }
@@ -176,8 +176,8 @@ export function writeLeased(subject: Subject, step: number, leases: SharedLeases
 }
 
 /**
- * A Txn that compares the revision of the object, and is repeated if the answer to a conflict has another one. A class instead of a
- * closure, because one of these objects lives as long as each request of a run.
+ * A Txn that compares the object's revision, and retries if a conflict returns a different one. This is a class rather
+ * than a closure, because one instance is alive for every in-flight request.
  */
 class ConditionalWrite implements Script {
   private readonly verb: 'create' | 'update' | 'delete';
@@ -209,7 +209,7 @@ class ConditionalWrite implements Script {
 function applyObject(subject: Subject, unchanged: boolean): Script {
   return scripted(function* (now) {
     for (let retries = 0, revision = 0; retries <= MOST_RETRIES; retries++) {
-      // The answer to a failed update has the current revision; the answer to a failed create does not.
+      // The response to a failed update has the current revision; the response to a failed create does not.
       if (revision === 0) {
         const found = yield send(getCall(subject.space.classes.get, subject.key));
         if (found.kvs > 0 && unchanged) return;

@@ -1,4 +1,4 @@
-/** `etcdmark learn`: watches a running cluster and writes a profile with its load. */
+/** `etcdmark learn`: watches a running cluster and writes a profile of its workload. */
 import { stringify } from 'yaml';
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { seededRandom } from '../../../common/base/random.ts';
@@ -21,7 +21,7 @@ import { writes } from '../outputs.ts';
 import { SUMMARIES } from '../summaries.ts';
 
 const METRICS_TIMEOUT_MS = 10_000;
-/** Assumed, for the time left. */
+/** Assumed duration of the counting phase. Used only to estimate the remaining time. */
 const COUNTING_S = 5;
 
 export const learnCommand = defineCommand({
@@ -47,7 +47,7 @@ export const learnCommand = defineCommand({
   run: async ({ apiserver, durationS, maxRate, output, json, ...args }, context) => {
     const { clock, progress, signal, stdout, stderr } = context;
     const connection = controlOptions(clusterSettings(args, context));
-    // Checks that all endpoints are those of an etcd.
+    // Verifies that every endpoint is an etcd server.
     const { members } = await startTarget({ kind: 'endpoints', connection }, { clock, signal });
 
     const proxy = members.find(({ isProxy }) => isProxy);
@@ -124,7 +124,7 @@ export const learnCommand = defineCommand({
   },
 });
 
-/** `reports/monday.yaml` is the profile `monday`. */
+/** Derives the profile name from the output path: `reports/monday.yaml` becomes `monday`. */
 function nameOf(path: string): string {
   const name = path
     .replace(/^.*\//, '')

@@ -58,7 +58,7 @@ function checkProfile(name: string): ResultOf<'profile-check'> {
   return { ...about, valid: true, name: profile.name, classes, ...(warning && { warnings: [warning] }) };
 }
 
-/** Throws UsageError if a threshold names another class. */
+/** Returns the profile's request classes. Throws UsageError if a threshold refers to an unknown class. */
 function checkedClasses(profile: Profile, name: string): string[] {
   const { classes } = dryRun({ profile, seed: 1 });
   for (const { metric } of profile.thresholds) {

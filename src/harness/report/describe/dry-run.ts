@@ -1,4 +1,4 @@
-/** What a run would send. */
+/** Describes the output of `run --dry-run`. */
 import { countOf, formatBytes, formatCount, formatRate, formatSeconds } from '../../results/run/index.ts';
 import { answer, type Blocks, facts, note, paragraph, section, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';

@@ -1,4 +1,4 @@
-/** How long a rollout or a job takes, and what decides that. */
+/** Describes how long a rollout or a job takes, and what the bottleneck is. */
 import {
   countOf,
   formatBytes,
@@ -11,12 +11,12 @@ import {
 import { DEFAULT_CONTROLLER_QPS, type JobsPace, type Pace, type RolloutPace } from '../../workload/index.ts';
 import { joined, roughly } from './parts.ts';
 
-/** Empty if the load has neither. */
+/** Returns an empty string if the workload has no rollout and no jobs. */
 export function paceText({ rollout, jobs }: Pace): string {
   return joined([rollout && rolloutText(rollout), jobs && jobsText(jobs)], ' ');
 }
 
-/** The part of a rollout that a load covers. Empty if that is all of it, once. */
+/** Says how much of a rollout the workload covers. Returns an empty string if it covers exactly one rollout. */
 export function coverageText({ rollout }: Pace): string {
   const share = roughly(rollout?.sentShare ?? 1);
   if (share === 1) return '';

@@ -1,4 +1,4 @@
-/** The list of workload profiles, one profile, and its check. */
+/** Describes the output of `etcdmark profiles`: the list, a single profile, and a validation result. */
 import { countOf, formatSeconds } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, inShort, line, list, paste, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
@@ -8,7 +8,7 @@ export function describeProfiles({ profiles }: ResultOf<'profiles'>): Blocks {
   const width = Math.max(...profiles.map(({ name }) => name.length));
   const rows = profiles.map(({ name, durationS, description }) => [name, formatSeconds(durationS), description]);
   return [
-    // Scripts take the names from the start of these lines.
+    // Scripts parse the profile names from the start of these lines.
     inShort(profiles.map(({ name, description }) => line(`${name.padEnd(width)}  ${description}`))),
     detail(answer({ subject: 'Profiles', text: countOf(profiles.length, 'workload profile') })),
     detail(table({ columns: ['Profile', 'Duration', 'Description'], words: true, rows })),

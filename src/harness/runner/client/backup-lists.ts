@@ -1,9 +1,12 @@
-/** Sends the lists and counts of a load to the objects of a backup. All other requests stay with the load's own keys, which it audits. */
+/**
+ * Redirects a workload's lists and counts to the objects in a restored backup. All other requests use the workload's
+ * own keys, which are audited.
+ */
 import type { ListedRange } from '../../cluster/index.ts';
 import type { LoadCaller, LoadClient } from './types.ts';
 
 export function withBackupLists(client: LoadClient, listed: readonly ListedRange[]): LoadClient {
-  // The keys of a resource lie from PREFIX/pods/ to PREFIX/pods0.
+  // A resource's keys range from PREFIX/pods/ to PREFIX/pods0.
   const ends = listed
     .map((range) => ({ range, end: `/${range.resource}0` }))
     .sort((a, b) => b.end.length - a.end.length);

@@ -12,7 +12,7 @@ import type { LoadClient, LoadClientOptions, LoadCaller, LoadError } from './typ
 
 const raw = (bytes: Buffer): Buffer => bytes;
 
-/** Opens `options.connections` channels, each with a connection of its own. */
+/** Opens `options.connections` channels, each with its own connection. */
 export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
   const clients = Array.from({ length: options.connections }, (_, i) => {
     const endpoint = options.endpoints[i % options.endpoints.length]!;
@@ -24,7 +24,7 @@ export function grpcJsLoadClient(options: LoadClientOptions): LoadClient {
       'grpc.max_receive_message_length': -1,
     });
   });
-  /** The channel with this number, or one that is ready if this one is down. Idle and connecting channels take their calls. */
+  /** Returns the channel with this number, or a ready one if it is down. Idle and connecting channels keep their calls. */
   const clientOf = (number: number): Client => {
     const own = clients[number % clients.length]!;
     if (stateOf(own) !== connectivityState.TRANSIENT_FAILURE) return own;

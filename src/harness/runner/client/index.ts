@@ -1,4 +1,7 @@
-/** The client of the load generator. `lean` measures; `grpc-js` is the standard client to cross-check it with. */
+/**
+ * The load generator's etcd client. `lean` is used for measurements, and `grpc-js` is the standard client for
+ * cross-checks.
+ */
 import { createSecureContext } from 'node:tls';
 import type { Clock } from '../../../common/base/clock.ts';
 import { tcpNetwork, tlsNetwork } from '../../../common/wire/index.ts';
@@ -12,7 +15,7 @@ export type { ListMethod, LoadCaller, LoadClient, LoadError, LoadWatch } from '.
 
 export type ClientKind = 'lean' | 'grpc-js';
 
-/** Plain data: the runner sends it to the generator processes. */
+/** Connection options. Must be serializable, because the runner sends them to the generator processes. */
 export interface ConnectOptions extends LoadClientOptions {
   readonly client: ClientKind;
   /** Lists try RangeStream before Range. */

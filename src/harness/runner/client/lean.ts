@@ -1,6 +1,7 @@
 /**
- * The load client on this project's own gRPC. While a connection is down its calls use another one, as with the balancer of
- * etcd's client: a call that was never sent is retried until its deadline; a call that was sent but not answered fails.
+ * The load client built on this project's own gRPC implementation. While a connection is down, its calls use another
+ * one, as in etcd's client balancer. An unsent call is retried until its deadline. A call that was sent but got no
+ * response fails.
  */
 import { GrpcCode, METHODS } from '../../../common/api/index.ts';
 import type { Clock } from '../../../common/base/clock.ts';
@@ -59,7 +60,7 @@ export function leanLoadClient(
     return true;
   };
 
-  // `start` of a connection has used both when it returns, so one of each serves all calls.
+  // `connection.start` is done with both objects when it returns, so all calls can share them.
   const callOptions = { deadlineMs: 0 };
   const message = new RequestMessage();
   const unary = (request: LoadRequest, number: number, deadlineMs: number, nowMs: number, caller: LoadCaller): void => {
@@ -155,7 +156,7 @@ export function addressOf(endpoint: string): { host: string; port: number } {
   return { host: endpoint.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(endpoint.slice(colon + 1)) };
 }
 
-/** Called if a call ends without an answer. */
+/** Called if a call ends without a response. */
 type CallEnded = (
   error: GrpcError,
   request: LoadRequest,
@@ -164,7 +165,7 @@ type CallEnded = (
   caller: LoadCaller,
 ) => void;
 
-/** Holds what its answer needs, so that no closure is created per call. */
+/** A unary call that carries its own context, to avoid allocating a closure per call. */
 class LeanCall extends UnaryClientCall {
   private readonly ended: CallEnded;
   private readonly load: LoadRequest;
@@ -194,10 +195,10 @@ class LeanCall extends UnaryClientCall {
   }
 }
 
-/** Below the largest window of HTTP/2, with room for the one that a stream begins with. */
+/** Just below the maximum HTTP/2 flow-control window, leaving room for a stream's initial window. */
 const MAX_WINDOW_BYTES = 2 ** 31 - 2 ** 24;
 
-/** A Range of many keys or a RangeStream, whose answer is never held as a whole. */
+/** A multi-key Range or a RangeStream. The response is parsed incrementally and never buffered in full. */
 class ListCall extends LeanCall {
   private readonly skimmer = new RangeSkimmer(this.method.path === METHODS.rangeStream.path ? 'RangeStream' : 'Range');
 
@@ -241,7 +242,7 @@ function failed(error: GrpcError | undefined, caller: LoadCaller): void {
   );
 }
 
-/** Chooses a connection that is up for each call. */
+/** Routes each call to a connection that is up. */
 export class Routes {
   private readonly up: boolean[];
 
@@ -253,7 +254,7 @@ export class Routes {
     this.up[connection] = isUp;
   }
 
-  /** The connection with this number if it is up, else the next one that is; if none is up, the one with this number. */
+  /** Returns this connection number if it is up, otherwise the next one that is up. If all are down, returns this one. */
   from(number: number): number {
     const { length } = this.up;
     const own = number % length;

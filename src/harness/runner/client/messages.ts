@@ -1,4 +1,4 @@
-/** Load requests as bytes, and answers as the few values that a load run uses. */
+/** Encodes workload requests, and decodes only the response fields that a run needs. */
 import { EventType, GrpcCode, SCHEMA } from '../../../common/api/index.ts';
 import { keyOf } from '../../../common/api/key-value.ts';
 import { Reader } from '../../../common/api/protobuf.ts';
@@ -19,7 +19,7 @@ export const CODECS = {
 
 type AnyCodec = (typeof codecs)['PutRequest'];
 
-/** Encodes a request; one object serves many requests, one after the other. */
+/** A reusable request encoder. */
 export class RequestMessage {
   size = 0;
   readonly write: (into: Buffer, offset: number) => number;
@@ -30,7 +30,7 @@ export class RequestMessage {
     this.write = (into, offset) => this.codec.write(this.request, into, offset);
   }
 
-  /** Takes the next request; `size` and `write` then apply to it. */
+  /** Sets the request that `size` and `write` apply to. */
   of(load: LoadRequest): this {
     // Each method's codec matches its request, but the compiler cannot see that through the union.
     this.codec = CODECS[load.method] as AnyCodec;
@@ -60,7 +60,7 @@ export function loadError(code: number, message: string): LoadError {
   return { code: NAMES.get(code) ?? `CODE_${code}`, message, mayHaveHappened: OUTCOME_UNKNOWN.has(code) };
 }
 
-/** A Reply while it is being filled in. */
+/** A mutable Reply, used while decoding. */
 type Draft = { -readonly [Field in keyof Reply]: Reply[Field] };
 
 export const NO_REPLY: Reply = Object.freeze(emptyReply());
@@ -76,13 +76,13 @@ const RESPONSE_RANGE = SCHEMA.ResponseOp.responseRange[0];
 const LEASE_ID = SCHEMA.LeaseGrantResponse.id[0];
 const LEASE_TTL = SCHEMA.LeaseGrantResponse.ttl[0];
 
-/** One reader and one reply serve all answers: the caller has used a reply before the next answer is read. */
+/** All responses share one reader and one reply. The caller is done with a reply before the next response is decoded. */
 const reader: Reader = new Reader(new Uint8Array(0));
 const reply: Draft = emptyReply();
 
 /**
- * Reads from `response[start, end)` only what a load run uses: a page of ten thousand objects is skipped without creating
- * an object for each. Returns a Reply that is valid until the next call, or throws DecodeError.
+ * Decodes only the fields that a run needs from `response[start, end)`, so a page of 10,000 objects is skipped without
+ * allocating. The returned Reply is valid until the next call. Throws DecodeError.
  */
 export function digest(method: LoadMethod, response: Uint8Array, start = 0, end = response.length): Reply {
   reader.reset(response, start, end);
@@ -125,7 +125,7 @@ function emptyReply(): Draft {
   };
 }
 
-/** Field by field, because Object.assign looks up every field by name. */
+/** Resets each field explicitly, because Object.assign would look up every field by name. */
 function clear(reply: Draft): void {
   reply.revision = 0;
   reply.succeeded = true;
@@ -205,7 +205,7 @@ function readTxn(reader: Reader, reply: Draft): void {
   }
 }
 
-/** The Range of a failed branch. Its header is ignored: the transaction's header has the revision. */
+/** Reads the Range in a Txn's failure branch. Its header is ignored, because the Txn header has the revision. */
 function readBranchRange(reader: Reader, reply: Draft): void {
   const outer = reader.open();
   const { revision } = reply;

@@ -1,6 +1,6 @@
 /**
- * Reads the answer to a list as it arrives, and keeps one object at a time. A page of 10,000 pods has 100 MB. The chunks of a RangeStream
- * are read as one RangeResponse, because concatenated protobuf messages merge.
+ * Parses a list response incrementally, buffering one object at a time, because a page of 10,000 pods is 100 MB.
+ * RangeStream chunks are parsed as one RangeResponse, because concatenated protobuf messages merge.
  */
 import { SCHEMA } from '../../../common/api/index.ts';
 import { keyOf } from '../../../common/api/key-value.ts';
@@ -17,17 +17,17 @@ const CHUNK_TAG = (SCHEMA.RangeStreamResponse.rangeResponse[0] << 3) | WITH_LENG
 const MAX_VARINT_BYTES = 10;
 
 export class RangeSkimmer {
-  /** The total size of the messages that have begun, with their prefixes. */
+  /** The total size of all messages whose prefix has arrived, including the prefixes. */
   announcedBytes = 0;
-  /** What has arrived so far. */
+  /** The reply decoded so far. */
   reply: Reply = NO_REPLY;
   private readonly isStream: boolean;
   /** The bytes before a RangeResponse: the prefix, and in a stream also a tag and a length. */
   private opening: number[] = [];
-  /** What is still to come of the current RangeResponse, and of unknown fields after it. */
+  /** Remaining bytes of the current RangeResponse, and of any unknown fields after it. */
   private responseBytes = 0;
   private ignoredBytes = 0;
-  /** Starts with a field that is not complete. */
+  /** Unparsed bytes, starting at an incomplete field. */
   private buffer = Buffer.alloc(0);
   private filled = 0;
   private at = 0;
@@ -42,7 +42,7 @@ export class RangeSkimmer {
     return isBetweenMessages && (this.isStream ? this.reply.revision > 0 : this.announcedBytes > 0);
   }
 
-  /** Takes the next bytes of the call. Throws if they are not the answer of its method. */
+  /** Consumes the next bytes of the response. Throws if they are not valid for the method. */
   push(bytes: Buffer): void {
     for (let at = 0; at < bytes.length;) {
       if (this.responseBytes > 0) {
@@ -113,7 +113,7 @@ export class RangeSkimmer {
     this.drop(end);
   }
 
-  /** NaN if its end has not arrived. */
+  /** Reads a varint. Returns NaN if it is incomplete. */
   private varint(): number {
     for (let value = 0, i = 0; this.at < this.filled && i < MAX_VARINT_BYTES; i++) {
       const byte = this.buffer[this.at++]!;

@@ -13,7 +13,7 @@ export function withStreamedLists(client: LoadClient, clock: Clock): LoadClient 
   let fallbackEndMs = -Infinity;
 
   const list = (load: RangeCall, connection: number, nowMs: number, caller: LoadCaller): void => {
-    // A learner answers a serializable Range, but refuses every stream.
+    // A learner serves a serializable Range, but rejects every stream.
     if (nowMs < fallbackEndMs || load.request.serializable === true) {
       listMethods.add('Range');
       client.call(load, connection, nowMs, caller);

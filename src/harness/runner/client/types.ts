@@ -1,10 +1,9 @@
-/** What the load generator needs from a client: calls without a promise each, and answers reduced to a `Reply`. */
+/** The client interface of the load generator. Calls allocate no promise, and responses are reduced to a `Reply`. */
 import type { MessageInput } from '../../../common/api/index.ts';
 import type { TlsOptions } from '../../cluster/control/index.ts';
 import type { ListedRange } from '../../cluster/index.ts';
 import type { LoadRequest, Reply, WatchedEvent } from '../../workload/index.ts';
 
-/** Why a call failed. */
 export interface LoadError {
   /** Name of the gRPC code, such as `UNAVAILABLE`. */
   readonly code: string;
@@ -13,7 +12,7 @@ export interface LoadError {
   readonly mayHaveHappened: boolean;
 }
 
-/** Receives the answer. An object instead of a callback, so that no closure is created per call. */
+/** Receives the response. This is an object rather than a callback, to avoid allocating a closure per call. */
 export interface LoadCaller {
   /**
    * Called once per call, never before `call` has returned. `reply` is valid only during this call, and has no meaning if
@@ -22,9 +21,9 @@ export interface LoadCaller {
   answered(error: LoadError | undefined, reply: Reply): void;
 }
 
-/** The part of a watch event that a load run uses. */
+/** The watch event fields that a run uses. */
 interface LoadWatchEvent extends WatchedEvent {
-  /** Valid only during the call. */
+  /** The value's bytes, which are valid only during the handler call. */
   readonly value: Uint8Array;
 }
 
@@ -34,13 +33,16 @@ export interface LoadWatchHandlers {
   onEvents(events: readonly LoadWatchEvent[], revision: number): void;
   /** A response without events: every event up to `revision` has been delivered. */
   onProgress(revision: number): void;
-  /** The last call, unless the client closed the watch. `cancelled`: the server cancelled the watch itself, not the stream. */
+  /**
+   * Called last, unless the client closed the watch. `cancelled` means that the server canceled the watch, rather than
+   * the stream ending.
+   */
   onEnd(reason: string, cancelled: boolean): void;
 }
 
 export interface LoadWatch {
   requestProgress(): void;
-  /** Stops reading, so that flow control holds the server back. */
+  /** Stops reading, so that flow control applies backpressure to the server. */
   pause(): void;
   resume(): void;
   close(): void;
@@ -65,11 +67,11 @@ export interface LoadClientOptions {
   /** `host:port`, one per member. Connections are spread over them. */
   readonly endpoints: readonly string[];
   readonly connections: number;
-  /** A call without an answer fails with DEADLINE_EXCEEDED after this time. */
+  /** A call without a response fails with DEADLINE_EXCEEDED after this time. */
   readonly timeoutMs: number;
   readonly tls?: TlsOptions;
   /** An auth token that is sent with every call. */
   readonly token?: string;
-  /** What lists read of a backup. */
+  /** The key ranges of a restored backup that lists are redirected to. */
   readonly listed?: readonly ListedRange[];
 }

@@ -1,10 +1,13 @@
-/** A watch as one call: it is answered when the server has created the watch, which is then closed. */
+/**
+ * Treats opening a watch as a single call, which completes when the server has created the watch. The watch is then
+ * closed.
+ */
 import { GrpcCode, type MessageInput } from '../../../common/api/index.ts';
 import type { Clock } from '../../../common/base/clock.ts';
 import { loadError, NO_REPLY } from './messages.ts';
 import type { LoadCaller, LoadClient, LoadError } from './types.ts';
 
-/** A stream has no deadline of its own. Source: that of the other calls. */
+/** Streams have no deadline, so this applies the same timeout as for unary calls. */
 const TIMEOUT_MS = 10_000;
 
 export function openAndCloseWatch(

@@ -1,4 +1,4 @@
-/** What happened in the members between two readings: samples for charts, events for the timeline, totals for the Run. */
+/** Derives chart samples, timeline events and run totals from the differences between member readings. */
 import type { ValueName, HistogramName } from '../../cluster/metrics/names.ts';
 import { longestMs } from '../../judge/disk/bounds.ts';
 import { diskTimes } from '../../judge/disk/members.ts';
@@ -8,7 +8,7 @@ import { addBuckets, latencyOfBuckets, longestMs as longestOverMs, quantileMs } 
 import { changeBetween, type Change, type Reading } from '../../cluster/metrics/readings.ts';
 import { shareOfTime, sum, sumIfKnown } from '../../results/stats/index.ts';
 
-/** Gauges, reported as they are. */
+/** Gauges, which are reported unchanged. */
 const GAUGES: readonly ValueName[] = [
   'hasLeader',
   'isLeader',
@@ -33,7 +33,10 @@ const RATES: Readonly<Partial<Record<ValueName, string>>> = {
   peerSentBytes: 'peerSentBytesPerS',
 };
 
-/** `processors`: how many CPUs the member can use. Its CPU time is reported as a share of them. */
+/**
+ * Builds a chart sample from two readings. CPU time is reported as a share of `processors`, the CPUs available to the
+ * member.
+ */
 export function sampleBetween(before: Reading, after: Reading, t: number, processors: number | undefined): RunSample {
   const metrics: Record<string, number> = { ...after.answers };
   const change = changeBetween(before, after);
@@ -56,7 +59,7 @@ export function sampleBetween(before: Reading, after: Reading, t: number, proces
   return { t, member: after.member, metrics: { ...metrics, ...deniedCpu(before, after) } };
 }
 
-/** Empty if unknown, for example because the member was restarted in between. */
+/** Computes CPU contention and throttling metrics. Returns none if they are unknown, for example after a restart. */
 function deniedCpu(before: Reading, after: Reading): Record<string, number> {
   const [then, now, seconds] = [before.kernel, after.kernel, (after.atMs - before.atMs) / 1_000];
   if (then?.waitedS === undefined || now?.waitedS === undefined || now.waitedS < then.waitedS || seconds <= 0)
@@ -65,7 +68,7 @@ function deniedCpu(before: Reading, after: Reading): Record<string, number> {
     Math.max(0, (now[name] ?? 0) - (then[name] ?? 0));
   const haltedS = growth('stoppedS') + growth('stolenS');
   const [ranS, queuedS] = [growth('cpuMs') / 1_000, growth('waitedS')];
-  // Several threads can wait at once, so their waits are shared among the CPUs that the member wanted, not those of the machine.
+  // Several threads can wait at once, so divide the wait time by the CPUs that the member needed, not by the host's CPUs.
   const wantedCpus = Math.max(1, (ranS + queuedS) / seconds);
   // A throttled thread is also in the run queue for a part of that time.
   const deniedS = haltedS + Math.max(growth('throttledS'), queuedS / wantedCpus);
@@ -118,15 +121,15 @@ export function eventsBetween(before: Reading, after: Reading, t: number): RunEv
 }
 
 /**
- * What the members reported over the whole run. `operations`: completed requests, to compute CPU time per request. Counters are
- * added up from reading to reading, because a restart in between resets them.
+ * Totals the members' metrics over the whole run. `operations` is the number of completed requests, for CPU time per
+ * request. Counters are summed from reading to reading, because a restart resets them.
  */
 export function serverStats(readings: Iterable<readonly Reading[]>, operations: number): ServerStats {
   const members = [...readings].filter((list) => list.length > 0);
   const steps = members.map((list) => list.slice(1).map((after, i) => changeBetween(list[i]!, after)));
   const between = (name: HistogramName, some: readonly Change[]): Latency =>
     latencyOfBuckets(addBuckets(some.flatMap((step) => step[name] ?? [])));
-  // A slow disk makes fewer syncs, so it would disappear in the sum of all members.
+  // Keep members separate: a slow disk does fewer fsyncs, so it would be hidden in a combined histogram.
   const disks = members.map((list, i) => {
     const secondOf = (at: number): number => (list[at]!.atMs - list[0]!.atMs) / 1_000;
     const slices = steps[i]!.map(({ walFsync, backendCommit }, at) => ({
@@ -164,8 +167,8 @@ export function serverStats(readings: Iterable<readonly Reading[]>, operations: 
 }
 
 /**
- * Every member counts the same leader changes, so the highest count is their number. A member misses those while it is down, so after a
- * restart it goes on from the count of the others.
+ * Counts leader changes. Every member sees the same changes, so the highest count is the total. A member misses those
+ * that happen while it is down, so after a restart it continues from the other members' count.
  */
 function leaderChangesOf(members: readonly (readonly Reading[])[]): number {
   const counts = members.map(() => 0);

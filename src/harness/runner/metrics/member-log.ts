@@ -1,4 +1,4 @@
-/** What a run keeps of the members' metrics and events. It does not grow with the length of the run. */
+/** Stores the members' metrics and events during a run, in bounded memory. */
 import { changeBetween, type Reading } from '../../cluster/metrics/readings.ts';
 import { MOST_SERIES_POINTS } from '../../results/merged-series.ts';
 import type { RunSample, RunEvent } from '../../results/run/index.ts';
@@ -7,13 +7,13 @@ import { eventsBetween, sampleBetween } from './changes.ts';
 const MOST_EVENTS_OF_A_KIND = 200;
 
 export class MemberLog {
-  /** By member name, oldest first. Counters are cumulative, so nothing they counted is lost when readings are dropped. */
+  /** Readings by member name, oldest first. Counters are cumulative, so dropping a reading loses no counts. */
   readonly readings = new Map<string, Reading[]>();
-  /** The members whose metrics did not answer the last time. */
+  /** The members whose last metrics scrape failed. */
   readonly silent = new Set<string>();
   omittedEvents = 0;
   private readonly eventsByKind = new Map<RunEvent['kind'], RunEvent[]>();
-  /** Counters begin anew at a restart, so the readings on both sides of it must stay. */
+  /** Counters reset at a restart, so the readings on both sides of one are never dropped. */
   private readonly atRestart = new Set<Reading>();
   private readonly startMs: number;
   private readonly processorsPerMember: number | undefined;
@@ -39,7 +39,10 @@ export class MemberLog {
     if (list.length > MOST_SERIES_POINTS + this.atRestart.size) this.dropOneOf(list);
   }
 
-  /** Of too many, the longest stay, and of those without a duration the first and the last. Rules count the faults. */
+  /**
+   * Adds an event. Beyond the limit, the longest events are kept, or the first and last if they have no duration.
+   * Faults are always kept, because rules count them.
+   */
   addEvent(event: RunEvent): void {
     const list = this.eventsByKind.get(event.kind) ?? [];
     this.eventsByKind.set(event.kind, list);
@@ -51,7 +54,7 @@ export class MemberLog {
     this.omittedEvents++;
   }
 
-  /** Whether the syncs of a member are known up to now. */
+  /** Whether a member's WAL fsync metrics are up to date. */
   covers(member: string): boolean {
     const list = this.readings.get(member) ?? [];
     return list.length > 1 && list.at(-1)!.walFsync !== undefined && !this.silent.has(member);
@@ -65,7 +68,7 @@ export class MemberLog {
     const between = (before: Reading, after: Reading, isFirst: boolean): RunSample => {
       const spanS = Math.round((after.atMs - before.atMs) / 1_000);
       const sample = sampleBetween(before, after, this.secondOf(after.atMs), this.processorsPerMember);
-      // The first reading is from before the load.
+      // The first reading is from before the workload.
       const { readMs, pingMs = 0 } = before.answers ?? {};
       if (isFirst && readMs !== undefined) sample.metrics['idleConfirmMs'] = Math.max(0, readMs - pingMs);
       return spanS > 1 ? { ...sample, spanS } : sample;
@@ -75,7 +78,7 @@ export class MemberLog {
       .sort((a, b) => a.t - b.t);
   }
 
-  /** Drops the oldest of the readings that leave the shortest gap. */
+  /** Drops the reading whose removal leaves the shortest gap. The oldest wins a tie. */
   private dropOneOf(list: Reading[]): void {
     let [at, shortestS] = [0, Infinity];
     for (let i = 1; i < list.length - 1; i++) {

@@ -1,19 +1,20 @@
-/** Puts the readings of the members into the MemberLog of a run. */
+/** Samples member metrics into a run's MemberLog. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Reading } from '../../cluster/metrics/readings.ts';
 import { INTERVAL_MS, sampleMembers, type SamplerOptions } from '../../cluster/metrics/sampler.ts';
 import { MemberLog } from './member-log.ts';
 
 const HOW_TO_ASK = {
-  // The time of these calls is split into network and queue, so neither a commit nor the metrics may delay them.
+  // The latency of these calls is split into network and queueing time, so neither a commit nor a metrics scrape may delay
+  // them.
   ping: 'memberList',
   asksMetricsLast: true,
-  // Shorter than the interval.
+  // Must be shorter than the sampling interval.
   callTimeoutMs: 900,
-  // A member that answers sooner is late, but not down. Source: assumed, etcd's request timeout.
+  // A member that responds within this time is slow, but not down. Source: assumed, etcd's request timeout.
   metricsTimeoutMs: 5_000,
 } as const;
-/** A healthy member has answered this long after it was asked. */
+/** A healthy member responds within this time. */
 const ROUND_MS = 100;
 
 export interface Sampler {
@@ -22,15 +23,15 @@ export interface Sampler {
 }
 
 interface Options extends Omit<SamplerOptions, keyof typeof HOW_TO_ASK | 'endpoints' | 'onReading'> {
-  /** How many CPUs a member of this machine can use. */
+  /** Number of CPUs available to a local member. */
   readonly processorsPerMember: number;
   /** When the run starts (CLOCK_MONOTONIC): second 0 of samples and events. */
   readonly startMs: number;
-  /** Called every second with the latest reading of each member, also while none answers. */
+  /** Called every second with the latest reading of each member, even if no member responds. */
   readonly onRound: (latest: readonly Reading[]) => void;
 }
 
-/** Resolves after the first round. */
+/** Starts sampling, and resolves after the first round. */
 export async function startSampler({ startMs, processorsPerMember, onRound, ...options }: Options): Promise<Sampler> {
   const { clock, control } = options;
   const log = new MemberLog(startMs, processorsPerMember);
@@ -63,7 +64,7 @@ function record(reading: Reading, log: MemberLog): void {
     return log.addEvent({ t, kind: 'member-down', member, text: '/metrics is not responding' });
   }
   if (log.silent.delete(member)) log.addEvent({ t, kind: 'member-up', member, text: '/metrics is responding again' });
-  // For a member of this machine the kernel's figures replace those that the member reports about itself.
+  // For a local member, prefer the kernel's counters to those that the member reports.
   const own = definedOf({ cpuSeconds: kernel?.cpuSeconds, rssBytes: kernel?.rssBytes });
   log.addReading({ ...reading, values: { ...values, ...own }, isRemote: kernel === undefined });
 }

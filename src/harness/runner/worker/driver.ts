@@ -1,6 +1,7 @@
 /**
- * Runs operations: starts each at its intended time, sends what its script asks for, and passes the answers back to the
- * script. The schedule never waits for an answer. If too many operations are in flight, new ones are skipped and counted.
+ * Runs operations: starts each at its intended time, sends its script's requests, and passes the responses back to the
+ * script. The schedule never waits for a response. If too many operations are in flight, new ones are skipped and
+ * counted.
  */
 import type { Clock } from '../../../common/base/clock.ts';
 import { FreeList } from '../../../common/base/allocation.ts';
@@ -30,18 +31,21 @@ interface DriverOptions {
   readonly recorder: Recorder;
   readonly ledger: Ledger;
   readonly revisions: RevisionChecker;
-  /** One per source. */
+  /** One model per source. */
   readonly models: readonly Model[];
   readonly sourceNames: readonly string[];
-  /** The part of this process. Its level is the share of a closed loop's clients that are active at a time. */
+  /** This process's shard of the plan. Its level is the fraction of a closed loop's clients that are active. */
   readonly plan: OperationPlan;
   /** When the profile starts (CLOCK_MONOTONIC). */
   readonly startMs: number;
-  /** Arrivals beyond this many operations in flight are skipped. Those that wait for their next step do not count. */
+  /**
+   * Arrivals are skipped beyond this many operations in flight. Operations that are sleeping until their next step do
+   * not count.
+   */
   readonly mostInFlight: number;
 }
 
-/** How often an idle client of a closed loop checks during a ramp whether the level now needs it. */
+/** How often an idle closed-loop client checks, during a ramp, whether it should become active. */
 const IDLE_CLIENT_MS = 20;
 
 export class Driver {
@@ -49,20 +53,20 @@ export class Driver {
   private readonly waiting = new DueHeap<ActiveOperation | LoopClient>();
   private readonly leaseWaiters = new Map<LeaseSlot, { active: ActiveOperation; intendedMs: number }[]>();
   private readonly firstClass: (string | undefined)[] = [];
-  /** Finished operations, reused to spare the garbage collector. */
+  /** Finished operations, reused to reduce garbage collection. */
   private readonly idle = new FreeList<ActiveOperation>();
   private upcoming: Operation | undefined;
   private inFlight = 0;
-  /** Operations in flight that wait for the time of their next step, such as a job of an hour. */
+  /** Number of in-flight operations that are sleeping until their next step, such as an hour-long job. */
   private resting = 0;
   /**
-   * Operations that start in one tick share a connection, and the next tick takes the next connection: one write and one
-   * read then serve many requests.
+   * Operations that start in the same tick share a connection, so that one socket write and read serve many requests.
+   * Each tick uses the next connection.
    */
   private connection = 0;
-  /** The time that the pacer was last asked to wake at. */
+  /** The wake-up time last requested from the pacer. */
   private askedMs = Infinity;
-  /** The time of the answer that is being handled, until the next request has used it; otherwise NaN. */
+  /** Arrival time of the response being handled, until the next request has used it. Otherwise NaN. */
   private answeredMs = NaN;
   private stopped = false;
   private onIdle: (() => void) | undefined;
@@ -87,7 +91,7 @@ export class Driver {
     });
   }
 
-  /** Starts nothing more; `run` resolves when the operations in flight have ended. */
+  /** Stops starting operations. `run` resolves when those in flight have ended. */
   stop(): void {
     this.stopped = true;
     this.resting = 0;
@@ -169,7 +173,7 @@ export class Driver {
     if (loop.limit !== undefined || loop.idleUpTo(number) < plan.levels.levelAt(atMs)) {
       this.start(loop.next(atMs), intendedMs, dueMs, client);
     } else if (atMs < plan.durationMs) {
-      // A microsecond later, because rounding could otherwise put the client before the change.
+      // Add a microsecond, because rounding could otherwise wake the client just before the level changes.
       const changeMs = startMs + plan.levels.steadyUntil(atMs) + 0.001;
       client.intendedMs = changeMs > dueMs ? changeMs : dueMs + IDLE_CLIENT_MS;
       this.waiting.push(client.intendedMs, client);
@@ -177,11 +181,11 @@ export class Driver {
   }
 
   /**
-   * Does the next step of the script. `intendedMs` is when the step should happen. `readyMs` is when it became possible,
-   * which is later if the step had to wait for an answer. The generator's own delay is measured from `readyMs`.
+   * Runs the script's next step. `intendedMs` is when the step was scheduled. `readyMs` is when it became possible,
+   * which is later if it had to wait for a response. The generator's own lag is measured from `readyMs`.
    */
   private step(active: ActiveOperation, reply: Reply | undefined, intendedMs: number, readyMs = intendedMs): void {
-    // The rest of a list of a large backup can take minutes.
+    // Abandon a list after a stop, because the remaining pages of a large backup can take minutes.
     if (this.stopped && reply?.more === true) return this.finish(active);
     const step = active.script.next(reply, intendedMs);
     switch (step.kind) {
@@ -202,7 +206,7 @@ export class Driver {
         this.awaitLease(active, step.slot, intendedMs);
         break;
       case 'done':
-        // After an answer, `intendedMs` is the current time.
+        // After a response, `intendedMs` is the current time.
         this.finish(active, reply === undefined ? undefined : intendedMs);
         break;
     }
@@ -221,8 +225,8 @@ export class Driver {
   }
 
   /**
-   * The first request after an answer leaves within a microsecond of it, which is the resolution of all latencies here. It
-   * therefore takes the time of that answer and saves a reading of the clock.
+   * Returns the send time of a request. The first request after a response leaves within a microsecond, which is the
+   * latency resolution here, so it reuses the response's timestamp and saves a clock read.
    */
   private sendTimeMs(): number {
     const { answeredMs } = this;
@@ -278,7 +282,7 @@ export class Driver {
           this.skip(active.source, intendedMs);
           this.finish(active);
         } else {
-          // The wait for the lease counts as response time.
+          // The wait for the lease counts toward the request's latency.
           this.step(active, undefined, intendedMs, this.options.clock.nowMs());
         }
       }
@@ -319,13 +323,13 @@ export class Driver {
 interface LoopClient {
   readonly loop: ClosedLoop;
   readonly number: number;
-  /** When its next operation should start. This can be in the past if answers are slower than the rate limit. */
+  /** When the client's next operation should start. This can be in the past if responses are slower than the rate limit. */
   intendedMs: number;
 }
 
 /**
- * An operation in flight and its latest request. Objects are reused for later operations. The times start as fractions,
- * because V8 changes the layout of an object whose field turns from a small integer into a fraction.
+ * An operation in flight and its latest request. Instances are reused. Times are initialized to fractions, because V8
+ * changes an object's layout when a field goes from a small integer to a double.
  */
 class ActiveOperation implements LoadCaller {
   private readonly driver: Driver;
@@ -334,15 +338,15 @@ class ActiveOperation implements LoadCaller {
   source = 0;
   /** When the operation should have started. */
   startMs = 0.5;
-  /** When its next request would be due if every answer had come at once. */
+  /** When the next request would be due with zero latency. */
   plannedMs = 0.5;
   connection = 0;
-  /** The closed loop's client that runs it; undefined in an open loop. */
+  /** The closed-loop client that runs this operation. Undefined in an open loop. */
   client: LoopClient | undefined = undefined;
-  /** When the latest request should have been sent, and when it was. */
+  /** The intended and actual send times of the latest request. */
   intendedMs = 0.5;
   sentMs = 0.5;
-  /** The highest revision that had been answered by then. */
+  /** The highest revision seen in any response when the latest request was sent. */
   highestAtSend = 0;
   private call: Call | undefined = undefined;
 

@@ -1,4 +1,4 @@
-/** A load generator process as the runner controls it, and the messages between them. */
+/** The runner's handle to a load generator process, and the messages that they exchange. */
 import { fork } from 'node:child_process';
 import { isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
@@ -9,16 +9,16 @@ import type { LedgerReport, Profile } from '../../workload/index.ts';
 import type { ConnectOptions, ListMethod } from '../client/index.ts';
 import type { ClassRecord, SecondRecord, SparseCounts } from './recorder.ts';
 
-/** The load of one generator process: one of `shards` parts of the profile. */
+/** The task of one generator process: one of `shards` parts of the profile. */
 export interface LoadTaskConfig {
   readonly kind: 'load';
   readonly connect: ConnectOptions;
-  /** Without includes, stretched and scaled. */
+  /** The final profile: includes resolved, stretched and scaled. */
   readonly profile: Profile;
   readonly seed: number;
-  /** For another schedule on the same keys. */
+  /** Overrides `seed` for the schedule only, to get a different schedule on the same keys. */
   readonly planSeed?: number;
-  /** The ledgers of the earlier tasks that have written the preload. */
+  /** The ledgers of the earlier tasks that wrote the preload. */
   readonly preloaded?: readonly LedgerReport[] | undefined;
   readonly prefix: ByteString;
   readonly shard: number;
@@ -38,29 +38,29 @@ export interface WatchTaskConfig {
 
 export interface WatchConfig {
   readonly name: string;
-  /** The key of one object, or a prefix that ends in a slash. */
+  /** A single key, or a prefix that ends in a slash. */
   readonly key: ByteString;
   readonly startRevision: number;
-  /** True: open it as kube-apiserver's watch cache does. False: as a client that watches directly. */
+  /** If true, the watch is opened as kube-apiserver's watch cache opens it. If false, as a direct client does. */
   readonly cached: boolean;
   readonly progressEveryMs: number | undefined;
   /** Whether to check the version of every key. One watch per prefix is enough for that. */
   readonly byKey: boolean;
-  /** It reads one response in this time. */
+  /** Makes the watch a slow reader, which reads one response per interval. */
   readonly readEveryMs?: number | undefined;
-  /** From the end of the warm-up. Without it, the watch is open before the load. */
+  /** When to open the watch, relative to the end of the warm-up. By default it opens before the workload starts. */
   readonly opensAtMs?: number | undefined;
 }
 
 export type ToWorker =
-  /** For a generator on another machine, before all others: how far the runner's clock is ahead of that machine's. */
+  /** Sent first to a remote generator: the offset of the runner's clock from that host's clock. */
   | { readonly kind: 'clock'; readonly aheadMs: number }
   | { readonly kind: 'prepare'; readonly task: LoadTaskConfig | WatchTaskConfig }
   /** `startMs`: when the profile starts (CLOCK_MONOTONIC). */
   | { readonly kind: 'start'; readonly startMs: number }
   /** Start no new operations and finish those in flight. */
   | { readonly kind: 'stop' }
-  /** An interim report has an empty ledger: copying the real one would hold up the load. */
+  /** An interim report has an empty ledger, because copying the real one would stall the workload. */
   | { readonly kind: 'report'; readonly isInterim?: boolean }
   | { readonly kind: 'quit' };
 
@@ -76,15 +76,15 @@ export interface LoadReport {
   readonly classes: readonly ClassRecord[];
   /** The first error message of each code. */
   readonly errorTexts: Readonly<Record<string, string>>;
-  /** One per phase. A warm-up is the first phase. */
+  /** Schedule lag per phase. The warm-up, if any, is the first phase. */
   readonly scheduleLag: readonly SparseCounts[];
-  /** The requests that were due if every answer had come at once, and when the last was. Releases up to 1.1.0 do not send it. */
+  /** Requests due per second with zero latency, and the due time of the last one. Releases up to 1.1.0 do not send this. */
   readonly planned?: { readonly bySecond: readonly number[]; readonly endMs: number };
   readonly loopDelay: SparseCounts;
   readonly ledger: LedgerReport;
   readonly regressions: number;
   readonly violations: readonly string[];
-  /** User and system time from the start of the load to this report. */
+  /** User and system time from the start of the workload to this report. */
   readonly cpuUs: number;
   readonly requests: number;
   /** The gRPC methods that lists used. Empty without `streamsLists`. Generators of earlier releases do not send it. */
@@ -98,14 +98,17 @@ export interface WatchReport {
     readonly key: ByteString;
     readonly startRevision: number;
     readonly events: number;
-    /** Those of the events that delete a key. */
+    /** How many of the events were deletions. */
     readonly deletions?: number;
     readonly gaps: number;
     readonly disorders: number;
     readonly violations: readonly string[];
     /** Why the server ended the watch too early; undefined if it did not. */
     readonly ended: string | undefined;
-    /** It was made to lag, and a compaction took the events that it had not read. etcd is right to end it. */
+    /**
+     * True if a compaction removed events that this deliberately lagging watch had not read. etcd is correct to cancel
+     * it.
+     */
     readonly isOvertaken?: boolean;
   }[];
   readonly delivery: SparseCounts;
@@ -115,20 +118,20 @@ export interface WatchReport {
 const QUIT_MS = 2_000;
 
 /**
- * Node flags of a generator process. The young generation must hold one round of requests of a thousand waiting clients:
- * with 4 MB they are promoted to the old generation, and a put in a closed loop costs a quarter more CPU. Collecting 8 MB
- * still takes a fraction of a millisecond (`npm run bench -- generator-timing`: p99 lateness at 10,000/s is 0.85 ms with 2 to
- * 8 MB and 1.0 ms with 16).
+ * Node flags for a generator process. The young generation must hold one round of requests from 1,000 waiting clients:
+ * with 4 MB they are promoted to the old generation, and a closed-loop put costs 25% more CPU. Collecting 8 MB still
+ * takes under a millisecond (`npm run bench -- generator-timing`: p99 lag at 10,000/s is 0.85 ms with 2 to 8 MB and 1.0
+ * ms with 16).
  *
- * One thread collects. With parallel threads a pause lasts until the last of them has had a CPU: 3.4 ms instead of 1.3 ms
- * on two busy CPUs (--trace-gc).
+ * Scavenging is single-threaded. With parallel threads, a pause lasts until the last one has been scheduled: 3.4 ms
+ * instead of 1.3 ms on two busy CPUs (--trace-gc).
  */
 const GENERATOR_FLAGS = ['--min-semi-space-size=8', '--max-semi-space-size=8', '--no-parallel-scavenge'];
 
-/** A running load generator process. It ends when this connection ends. */
+/** A running load generator process, which exits when this connection closes. */
 export interface GeneratorProcess {
   readonly send: (message: ToWorker) => void;
-  /** Ends it at once. */
+  /** Kills the process immediately. */
   readonly kill: () => void;
 }
 
@@ -138,17 +141,17 @@ interface GeneratorEvents {
   readonly onExit: (reason: string) => void;
 }
 
-/** Starts a load generator process on some machine. */
+/** Starts a local or remote load generator process. */
 export type StartGenerator = (events: GeneratorEvents) => GeneratorProcess;
 
-/** Load generators on other machines. */
+/** Load generators on other hosts. */
 export interface RemoteGenerators {
   readonly places: readonly { readonly host: string; readonly start: StartGenerator }[];
-  /** How far apart they can start, because their clocks are compared over a network. */
+  /** Maximum difference between the generators' start times, because their clocks are synchronized over the network. */
   readonly startSkewMs: number;
 }
 
-/** The argument that makes the executable file a load generator. */
+/** The argument that makes the single executable run as a load generator. */
 export const LOAD_PROCESS = 'load-process';
 
 export const startGeneratorHere: StartGenerator = ({ onMessage, onExit }) => {
@@ -159,14 +162,14 @@ export const startGeneratorHere: StartGenerator = ({ onMessage, onExit }) => {
     serialization: 'advanced',
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     execArgv,
-    // A signal for the whole process group could come before this process handles signals.
+    // Use a separate process group, because a group signal could arrive before the child has installed its handlers.
     detached: true,
   });
   child.on('message', onMessage);
   child.once('exit', (code, signal) => onExit(signal ?? `exit code ${code}`));
   return {
     send: (message) => {
-      // A process that is just ending cannot be written to. `onExit` reports that.
+      // Writing to an exiting process fails. Ignore that, because `onExit` reports the exit.
       if (child.connected) child.send(message, () => undefined);
     },
     kill: () => void child.kill('SIGKILL'),
@@ -199,14 +202,14 @@ export class Generator {
     });
   }
 
-  /** Replaces the task before it, even if that one has failed. */
+  /** Replaces the previous task, even if that task failed. */
   async prepare(task: LoadTaskConfig | WatchTaskConfig): Promise<void> {
     if (this.isRunning) this.failure = undefined;
     this.process.send({ kind: 'prepare', task });
     await this.expect('ready');
   }
 
-  /** Starts a load task and resolves when the load is done. */
+  /** Starts a load task and resolves when the workload is done. */
   async run(startMs: number): Promise<void> {
     this.start(startMs);
     await this.expect('idle');

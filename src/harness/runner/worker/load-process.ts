@@ -1,4 +1,7 @@
-/** A load generator process. It obeys the runner (generator.ts) and exits when the runner is gone. */
+/**
+ * Entry point of a load generator process. It follows commands from the runner (generator.ts), and exits when the
+ * runner disconnects.
+ */
 import { OperationError, errorMessage } from '../../../common/base/errors.ts';
 import { realClock } from '../../../common/platform/clock.ts';
 import {
@@ -24,7 +27,7 @@ import type { FromWorker, LoadReport, LoadTaskConfig, ToWorker, WatchTaskConfig 
 import { type Pacer, startPacer } from './pacer.ts';
 import { Recorder, type SecondRecord, phaseEndsMs } from './recorder.ts';
 import { WatchTask } from './watch-task.ts';
-// Not from index.ts, whose distribution functions take long to load.
+// Import directly, because the distribution functions in index.ts are slow to load.
 import { sum } from '../../results/stats/sum.ts';
 
 let clock = realClock();
@@ -33,7 +36,7 @@ let task: LoadTask | WatchTask | undefined;
 process.on('message', (message: ToWorker) => {
   const done = handle(message);
   const own = task;
-  // The runner would take the answer of a task that has been replaced for that of the new one.
+  // Drop replies from a replaced task, which the runner would attribute to the new one.
   const answer = (reply: FromWorker | undefined): void => {
     if (reply !== undefined && own === task) send(reply);
   };
@@ -51,7 +54,7 @@ async function handle(message: ToWorker): Promise<FromWorker | undefined> {
       return undefined;
     }
     case 'prepare':
-      // A process can send several loads, one after the other.
+      // A process can run several workloads in sequence.
       task?.close();
       task = newTask(message.task);
       await task.prepare();
@@ -83,16 +86,16 @@ function send(message: FromWorker): void {
   if (process.connected) process.send?.(message);
 }
 
-/** The process exits by itself once nothing is open. */
+/** Closes everything, so that the process exits on its own. */
 function quit(): void {
   task?.close();
-  // Not at once: Node cannot disconnect while it hands over the first message.
+  // Defer this, because Node cannot disconnect while it is delivering the first message.
   setImmediate(() => {
     if (process.connected) process.disconnect();
   });
 }
 
-/** The load of this process: writes the objects that the profile preloads, runs the operations, reports. */
+/** This process's share of the workload: writes the preload, runs the operations, and reports the results. */
 class LoadTask {
   private readonly config: LoadTaskConfig;
   private readonly client: LoadClient;
@@ -109,7 +112,7 @@ class LoadTask {
     this.config = config;
     this.client = client;
     const keyspace = keyspaceOf(config.profile, config.prefix, config.seed);
-    // Objects below `count` are written again and can have a watch each, so the ledger must never drop them.
+    // Objects below `count` are rewritten and can each have a watch, so the ledger must never drop them.
     const ledger = newLedger(keyspace.objects.map(({ kind }) => Math.max(kind.count, kind.preload)));
     this.context = { keyspace, ledger, mayCompact: config.mayCompact ?? false };
   }
@@ -120,7 +123,7 @@ class LoadTask {
     const isMine = (object: number): boolean => object % writers === shard;
     if (preloaded === undefined) await preload(this.client, this.context, isMine);
     else for (const report of preloaded) adoptPreload(report, this.context.ledger, isMine);
-    // Before the start, because planning a large rollout takes seconds.
+    // Plan before the start, because planning a large rollout takes seconds.
     this.plan = shardOfPlan(planOperations(profile, this.config.planSeed ?? seed), profile, shard, shards);
     const pacer = await startPacer(clock);
     // `close` may have been called in the meantime, and an open pacer thread would keep the process alive.
@@ -150,7 +153,7 @@ class LoadTask {
       startMs,
       mostInFlight,
     });
-    // Responses end a second too, but a stalled target sends none.
+    // Responses also advance the current second, but a stalled target sends none.
     const seconds = everySecond(clock, startMs, () => this.recorder!.turnTo(clock.nowMs()));
     await this.driver.run().finally(() => seconds.cancel());
     this.recorder.flush();
@@ -195,10 +198,10 @@ function adoptPreload(preloaded: LedgerReport, ledger: Ledger, isMine: (object: 
   }
 }
 
-/** Concurrent writes. Source: assumed; enough for writes to share fsyncs, too few to fill a server's queues. */
+/** Source: assumed. High enough for writes to share fsyncs, and too low to fill a server's queues. */
 const PRELOAD_CONCURRENCY = 64;
 
-/** Creates this shard's part of the objects that must exist before the load starts. */
+/** Creates this shard's part of the objects that must exist before the workload starts. */
 async function preload(client: LoadClient, context: ModelContext, isMine: (object: number) => boolean): Promise<void> {
   const { keyspace, ledger } = context;
   const operation = { atMs: 0, source: 0, sequence: 0, chance: 0 };

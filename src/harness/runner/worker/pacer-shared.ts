@@ -1,6 +1,9 @@
-/** What the pacer and its thread share. It imports nothing, because each load waits until that thread has loaded its modules. */
+/**
+ * Definitions shared by the pacer and its thread. This module has no imports, because every workload waits for that
+ * thread to load.
+ */
 
-/** Layout of the shared memory. On all platforms of Node an aligned 64-bit store is atomic. */
+/** Layout of the shared memory. An aligned 64-bit store is atomic on all platforms that Node supports. */
 export const PACER = {
   bytes: 40,
   /** Int32: incremented with each change of `due`; the thread sleeps on it. */
@@ -13,7 +16,7 @@ export const PACER = {
   posted: 2,
   /** Float64 (index 3): when the thread wakes if it is not notified; -Infinity if it checks `due` soon anyway. */
   sleepingUntil: 3,
-  /** Float64 (index 4): how far the clock of these times is ahead of that of this machine. */
+  /** Float64 (index 4): offset of these timestamps from this host's clock. */
   ahead: 4,
 } as const;
 

@@ -10,7 +10,7 @@ const clock = realClock();
 const shared = workerData as SharedArrayBuffer;
 const flags = new Int32Array(shared);
 const instants = new Float64Array(shared);
-/** A lost notification delays the load by at most this time. */
+/** A lost notification delays the workload by at most this time. */
 const LONGEST_WAIT_MS = 1_000;
 
 // Tells `startPacer` that the thread runs.

@@ -1,8 +1,8 @@
 /**
- * Wakes the event loop more precisely than libuv's timers, which count whole milliseconds, and without spinning. A thread
- * sleeps in Atomics.wait until the next request is due and posts a message. The time until the event loop handles that
- * message is the delay of the loop. At 1,000 requests a second, libuv's timers would save a third of the CPU time, but add
- * 0.4 ms to the median response time.
+ * Wakes the event loop more precisely than libuv's millisecond timers, without spinning. A thread sleeps in
+ * Atomics.wait until the next request is due, and then posts a message. The time until that message is handled is the
+ * event loop delay. At 1,000 requests/s, libuv's timers would save a third of the CPU time, but add 0.4 ms to the
+ * median latency.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -18,14 +18,17 @@ const LONGEST_SLEEP_MS = 100;
 export interface Pacer {
   /** Sets the function to call when the requested time has come. */
   onDue(callback: () => void): void;
-  /** Replaces the time requested before. */
+  /** Requests a wake-up, replacing the previous request. */
   wakeAt(dueMs: number): void;
-  /** Delays of the event loop. */
+  /** Returns the histogram of event loop delays. */
   loopDelay(): SparseCounts;
   close(): void;
 }
 
-/** Resolves when the thread runs, because starting it takes as long as hundreds of requests. */
+/**
+ * Starts the pacer, and resolves once its thread is running, because thread startup takes as long as hundreds of
+ * requests.
+ */
 export async function startPacer(clock: Clock): Promise<Pacer> {
   const shared = new SharedArrayBuffer(PACER.bytes);
   const flags = new Int32Array(shared);

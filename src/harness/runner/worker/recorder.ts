@@ -1,7 +1,7 @@
 /**
- * What one generator process measures, per phase and class of request, and per second. A request belongs to the phase in
- * which it should have been sent, so that an overload counts against the phase that caused it. It belongs to the second in
- * which its answer arrived.
+ * Records one generator's measurements by phase and request class, and by second. A request belongs to the phase in
+ * which it was due, so that an overload counts against the phase that caused it. It belongs to the second in which its
+ * response arrived.
  */
 import { type Profile, timedPhases } from '../../workload/index.ts';
 import type { LoadError } from '../client/index.ts';
@@ -20,16 +20,16 @@ export interface ClassRecord {
   service: SparseCounts;
 }
 
-/** Requests answered in one second. */
+/** Requests completed in one second. */
 export interface SecondRecord {
-  /** Counted from the start of the warm-up. */
+  /** Seconds since the start of the warm-up. */
   readonly second: number;
   completed: Record<string, number>;
   errors: number;
   skipped: number;
-  /** Requests of open loops that were sent or skipped. Generators up to 1.2.0 do not report it. */
+  /** Open-loop requests that were sent or skipped. Generators up to 1.2.0 do not report this. */
   due?: number;
-  /** `response` without the requests of the warm-up. Set only if this second had any. */
+  /** `response` without the warm-up requests. Set only if this second had any. */
   measuredResponse?: SparseCounts;
   response: SparseCounts;
   service: SparseCounts;
@@ -44,7 +44,7 @@ interface PhaseCounts extends Omit<ClassRecord, 'response' | 'service'> {
 interface ClassCounts {
   readonly name: string;
   readonly phases: (PhaseCounts | undefined)[];
-  /** In the current second. */
+  /** Requests completed in the current second. */
   secondCompleted: number;
 }
 
@@ -53,7 +53,7 @@ export class Recorder {
   private readonly phaseEndsMs: readonly number[];
   private readonly onSecond: (record: SecondRecord) => void;
   private readonly byClass = new Map<string, ClassCounts>();
-  /** One per phase. */
+  /** Schedule lag per phase. */
   private readonly lag: Counts[];
   private lastClass: ClassCounts | undefined;
   private second = 0;
@@ -63,13 +63,13 @@ export class Recorder {
   private secondDue = 0;
   private readonly secondResponse = newCounts();
   private readonly secondService = newCounts();
-  /** The responses of this second to requests of the warm-up, if it had any. */
+  /** Latencies of the warm-up requests that completed in this second, if any. */
   private secondWarmup: Counts | undefined;
   private readonly warmupPhase: number;
   private secondTouched = false;
-  /** For each second, the requests that were due in it if every answer had come at once. */
+  /** Requests that would be due in each second with zero latency. */
   readonly plannedBySecond: number[] = [];
-  /** When the last of them was due, counted from the start. */
+  /** Due time of the last planned request, relative to the start. */
   plannedEndMs = 0.5;
   /** The first error message of each code. */
   readonly errorTexts: Record<string, string> = {};
@@ -133,7 +133,10 @@ export class Recorder {
     this.lag[this.phaseOf(readyMs)]![bucketOf(sentMs - readyMs)]!++;
   }
 
-  /** A closed loop that is behind has not sent its due requests yet, so only open loops count towards the current second. */
+  /**
+   * Counts a planned request. Only open loops count toward the current second, because a closed loop that is behind has
+   * not sent its due requests yet.
+   */
   planned(plannedMs: number, isOpenLoop: boolean): void {
     if (isOpenLoop) {
       this.secondDue++;
@@ -158,7 +161,7 @@ export class Recorder {
     return records;
   }
 
-  /** One per phase. */
+  /** Returns the schedule lag per phase. */
   scheduleLag(): SparseCounts[] {
     return this.lag.map(sparse);
   }
@@ -248,10 +251,10 @@ export function phaseEndsMs(profile: Profile): number[] {
  * sample costs one index and one increment. `latencyOfCounts` (../collect.ts) makes whole histograms of the counts.
  */
 
-/** Values up to twice this have a bucket each; above, each power of two has this many buckets. */
+/** Values below twice this get one bucket each. Above that, each power of two has this many buckets. */
 const HALF = 1024;
 const HALF_BITS = 10;
-/** 2^31 - 1 µs, about 35 minutes. Longer durations count as this one. */
+/** 2^31 - 1 µs, about 35 minutes. Longer durations are clamped to this. */
 const MOST_US = 0x7fffffff;
 const BUCKETS = (32 - HALF_BITS) * HALF;
 
@@ -268,7 +271,7 @@ export function bucketOf(durationMs: number): number {
   return (shift << HALF_BITS) + (us >>> shift);
 }
 
-/** Pairs of microseconds and count for all buckets that are not empty, small enough to send and to keep. */
+/** A compact histogram for sending and storing: (microseconds, count) pairs for all non-empty buckets. */
 export type SparseCounts = Uint32Array;
 
 export function sparse(counts: Counts): SparseCounts {

@@ -1,4 +1,4 @@
-/** The process that holds the watches: checks every event and records its delivery time, from the intended send of the write. */
+/** Holds the watches, checks every event, and records its delivery time, measured from the write's intended send time. */
 import type { Clock } from '../../../common/base/clock.ts';
 import { OperationError } from '../../../common/base/errors.ts';
 import type { LoadClient, LoadWatch } from '../client/index.ts';
@@ -15,7 +15,7 @@ interface OpenWatch {
 
 /** After a lost connection a watch is reopened with this delay, on the next connection. */
 const REOPEN_MS = 100;
-/** Source: assumed. A loaded server creates thousands of watches in a few seconds. */
+/** Timeout for creating all watches. Source: assumed. A server under load creates thousands in a few seconds. */
 const LONGEST_CREATION_MS = 60_000;
 
 function lags({ readEveryMs, opensAtMs }: WatchConfig): boolean {
@@ -67,7 +67,7 @@ export class WatchTask {
     }
   }
 
-  /** After the load, the audit needs every event of every watch. */
+  /** Opens and resumes all lagging watches, because the final audit needs every event from every watch. */
   private catchUp(): void {
     this.isCatchingUp = true;
     for (const [number, { watch }] of this.openWatches.entries()) {
@@ -76,7 +76,7 @@ export class WatchTask {
     }
   }
 
-  /** A refusal shows in the report. */
+  /** Opens a watch during the workload. A rejection shows up in the report. */
   private openLate(number: number): void {
     const openWatch = this.openWatches[number]!;
     if (openWatch.watch === undefined && !this.closed) this.open(openWatch, number, () => undefined);
@@ -128,7 +128,7 @@ export class WatchTask {
         const now = this.clock.nowMs();
         for (const event of events) {
           checker.event(event);
-          // The time of a watch that lags is its own fault.
+          // Skip deliberately lagging watches, whose delay is not etcd's.
           if (event.kind === 'put' && !lags(config)) this.recordDelivery(event.value, now);
         }
         if (config.readEveryMs === undefined || this.isCatchingUp) return;
@@ -138,7 +138,7 @@ export class WatchTask {
       onProgress: (revision) => checker.progress(revision),
       onEnd: (reason, cancelled) => {
         clearInterval(progress);
-        // If the server cancelled the watch (compacted, no permission), it stays closed. After a lost connection it is reopened.
+        // If the server canceled the watch (compacted, no permission), it stays closed. After a lost connection it is reopened.
         if (cancelled) {
           openWatch.ended = reason;
           onDecided(reason);
