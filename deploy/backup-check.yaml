@@ -1,5 +1,5 @@
-# Saves a backup of etcd every night on a control-plane node of a kubeadm cluster, and restores it to see whether it works.
-# The Job fails if either fails. Build the image with deploy/backup.Dockerfile, push it, and name it below.
+# Backs up etcd every night on a kubeadm control-plane node, and verifies the backup with a test restore.
+# The Job fails if either step fails. Build the image from deploy/backup.Dockerfile, push it, and set it below.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -29,7 +29,7 @@ spec:
               command: ['/bin/sh', '-euc']
               args:
                 - |
-                  # The ending marks the files of this Job. It deletes no others.
+                  # The suffix marks the files that this Job owns. No other files are deleted.
                   new="$BACKUPS/etcd-$(date -u +%Y%m%dT%H%M%SZ).etcdmark.db"
                   last=$(ls -t "$BACKUPS"/etcd-*.etcdmark.db 2>/dev/null | head -n 1)
                   etcdctl snapshot save "$new"
@@ -37,11 +37,11 @@ spec:
                   etcdmark backup check "$new" ${last:+--previous "$last"} --etcd etcd --data-root "$SCRATCH" || code=$?
                   if [ "$code" = 99 ]; then
                     mv "$new" "$new.bad"
-                    echo "THE BACKUP OF ETCD CANNOT BE USED. See above. The last good one is ${last:-missing}." >&2
+                    echo "ERROR: the etcd backup is unusable (see above). The last good backup is ${last:-missing}." >&2
                     exit 1
                   elif [ "$code" != 0 ]; then
                     mv "$new" "$new.unchecked"
-                    echo "The backup could not be checked, and may be good: $new.unchecked. See above." >&2
+                    echo "The backup could not be checked (see above), but may be valid: $new.unchecked" >&2
                     exit 1
                   fi
                   ls -t "$BACKUPS"/etcd-*.etcdmark.db | tail -n "+$((KEEP + 1))" | xargs -r -d '\n' rm --
@@ -59,7 +59,7 @@ spec:
                 - { name: scratch, mountPath: /scratch }
                 - { name: certificates, mountPath: /etcd-certificates, readOnly: true }
           volumes:
-            # Copy the backups from here to another machine.
+            # Copy the backups from this directory to another host.
             - name: backups
               hostPath: { path: /var/backups/etcd, type: DirectoryOrCreate }
             - name: scratch

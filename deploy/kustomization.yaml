@@ -1,5 +1,5 @@
 # kubectl apply --kustomize deploy
-# Remove what you do not need.
+# Remove any resources that you do not need.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: etcdmark
@@ -10,9 +10,9 @@ resources:
   - watch.yaml
   # With the Prometheus operator:
   # - prometheus.yaml
-# The manifests are for kubeadm. For another distribution, name one of k3s, rke2, openshift and talos:
+# The manifests target kubeadm. For another distribution, add its component: k3s, rke2, openshift or talos.
 components: []
-# The nodes pull nothing by default. For an image in your registry, name it in newName, and add pull to the components.
+# Images are not pulled by default. To use your registry, set newName and add the pull component.
 images:
   - name: etcdmark
     newName: etcdmark

@@ -1,4 +1,4 @@
-# Probes write to the disks of the nodes. Pod security must allow hostPath volumes and the network of the node for that.
+# Probes write to the node disks, so the namespace must allow hostPath volumes and hostNetwork.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,6 +1,6 @@
-# The Job needs a namespace that allows hostPath volumes and the network of the node. If pod security forbids them: kubectl label namespace etcdmark pod-security.kubernetes.io/enforce=privileged
-# Set completions and parallelism to the number of nodes that run etcd. Each result names its node:
-# if one is named twice, another was cordoned, tainted or down.
+# The Job requires a namespace that allows hostPath volumes and hostNetwork. If Pod Security Admission rejects them: kubectl label namespace etcdmark pod-security.kubernetes.io/enforce=privileged
+# Set completions and parallelism to the number of etcd nodes. Each result is labeled with its node.
+# If a node appears twice, another node was cordoned, tainted or down.
 # Read the results: kubectl logs --selector app.kubernetes.io/instance=etcdmark-probe --container probe
 apiVersion: batch/v1
 kind: Job

@@ -1,5 +1,5 @@
-# What `etcdmark fleet probe --kubernetes --namespace etcdmark` needs, for a user who is not an administrator.
-# Bind more users or groups to both roles by their subjects. The probes themselves need no rights.
+# Permissions that a non-admin user needs for `etcdmark fleet probe --kubernetes --namespace etcdmark`.
+# Add users or groups to the subjects of both bindings. The probe pods need no permissions.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -19,7 +19,7 @@ rules:
   - apiGroups: ['']
     resources: [events]
     verbs: [get, list, watch]
-  # With --storage-class, to name the volume of a claim.
+  # Lets --storage-class report the volume that is bound to a PVC.
   - apiGroups: ['']
     resources: [persistentvolumeclaims]
     verbs: [get, list]
@@ -48,7 +48,7 @@ rules:
   - apiGroups: ['']
     resources: [nodes]
     verbs: [get, list]
-  # With --storage-class, to name the classes that exist and a volume that stays. It measures without these.
+  # Optional. Lets --storage-class list the available classes and report leftover volumes.
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [list]

@@ -1,4 +1,4 @@
-# The nodes on which k3s runs etcd, and its data directory.
+# Selects the k3s etcd nodes and data directory.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

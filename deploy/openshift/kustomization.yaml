@@ -1,4 +1,4 @@
-# SELinux lets only the type spc_t write to a hostPath. The pods also need a security context constraint that allows both:
+# Writing to a hostPath requires the SELinux type spc_t. The pods need a security context constraint that allows both:
 #   oc adm policy add-scc-to-user privileged -z default -n etcdmark
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
@@ -14,8 +14,8 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/securityContext/seLinuxOptions
         value: { type: spc_t }
-  # OpenShift's restore stops at an unknown folder in /var/lib/etcd. So the lasting folder is beside it, and the cleaner gives
-  # way to a check that this is the same disk. The empty folder stays when the DaemonSet is deleted.
+  # The OpenShift restore aborts on unknown directories in /var/lib/etcd, so the DaemonSet uses a sibling directory. The cleaner
+  # is replaced by a check that both are on the same disk. The empty directory remains after the DaemonSet is deleted.
   - target: { kind: DaemonSet }
     patch: |
       - op: replace
@@ -34,7 +34,7 @@ patches:
         value:
           - |
             test "$(stat -c %d /parent)" = "$(stat -c %d /disk)" && exit
-            echo 'etcd has a disk of its own, which cannot be watched from beside it: remove watch.yaml, and use etcdmark alerts' >&2
+            echo 'etcd has a dedicated disk, which this DaemonSet cannot monitor: remove watch.yaml and use etcdmark alerts' >&2
             exit 1
       - op: replace
         path: /spec/template/spec/initContainers/0/volumeMounts

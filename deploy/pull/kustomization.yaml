@@ -1,4 +1,4 @@
-# Lets the nodes pull the image. Name your registry in newName first, or they would ask Docker Hub, where etcdmark is not published.
+# Enables image pulls. Set newName to your registry first; otherwise the nodes try Docker Hub, where etcdmark is not published.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# The nodes on which RKE2 runs etcd, and its data directory.
+# Selects the RKE2 etcd nodes and data directory.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,4 @@
-# The kubelet of Talos does not see /var/lib/etcd, so it must not check the type of this path.
+# The Talos kubelet cannot see /var/lib/etcd, so the hostPath type check must be disabled.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -67,7 +67,9 @@ function ranking(
 function warningOf(probe: Probe, warnAboveMs: number): string | undefined {
   const latency = judgedLatency(probe);
   if (probe.verdict !== 'pass' || !isMeasured(latency)) return undefined;
-  return latency.p99 > warnAboveMs ? `fsync p99 ${formatMs(latency.p99)} is above ${formatMs(warnAboveMs)}` : undefined;
+  return latency.p99 > warnAboveMs
+    ? `WAL fsync p99 is ${formatMs(latency.p99)} (warning limit ${formatMs(warnAboveMs)})`
+    : undefined;
 }
 
 function bestFirst(a: FleetHost, b: FleetHost): number {

@@ -37,7 +37,7 @@ export async function withBackup<T>(
     return await withUnpacked(file, async (path) => use(await checked(path, options.signal)), options);
   } catch (error) {
     if (!(error instanceof BoltDamage || error instanceof NotUnpacked)) throw error;
-    throw new OperationError(`--snapshot ${file} cannot be used: ${error.message}`);
+    throw new OperationError(`cannot use --snapshot ${file}: ${error.message}`);
   }
 }
 
@@ -45,12 +45,12 @@ async function checked(path: string, signal: AbortSignal): Promise<Backup> {
   const file = nodeDisk().open(path, 'read');
   try {
     const scan = await scanBackup(file, { signal, withoutChecksum: SAVE_IT });
-    if (scan.revision === 0) throw new BoltDamage('it holds no keys');
+    if (scan.revision === 0) throw new BoltDamage('the backup contains no keys');
     const bolt = readBolt(file);
     // Source of these buckets: etcd, server/storage/schema. The key of an alarm is an AlarmMember, whose second field is its type.
     const alarms = Array.from(bolt.entries('alarm'), ({ key }) => Number(fieldsOf(key).get(2)));
     if (alarms.includes(AlarmType.CORRUPT)) {
-      throw new BoltDamage('its cluster had a CORRUPT alarm: use a backup from before that');
+      throw new BoltDamage('the backup was taken during a CORRUPT alarm; use an earlier backup');
     }
     const hasNoSpaceAlarm = alarms.includes(AlarmType.NOSPACE);
     return { ...scan, path, version: versionIn(bolt), hasNoSpaceAlarm, shortLeases: shortLeasesIn(bolt) };
@@ -86,7 +86,7 @@ function fieldsOf(message: Uint8Array): Map<number, bigint> {
       else reader.skip(tag);
     }
   } catch {
-    throw new BoltDamage('one of its leases or alarms is damaged');
+    throw new BoltDamage('a lease or alarm record is corrupt');
   }
   return fields;
 }
@@ -99,14 +99,16 @@ const UNSAFE_FLAG =
 export async function assertRestorable(spec: StartedSpec, { version }: Backup): Promise<void> {
   const unsafe = spec.flags?.find((flag) => UNSAFE_FLAG.test(flag))?.split('=')[0];
   if (unsafe !== undefined) {
-    throw new UsageError(`${unsafe} could give other users the Secrets in the backup: remove it, or --snapshot`);
+    throw new UsageError(
+      `${unsafe} could expose the Secrets in the backup to other users: remove the flag or --snapshot`,
+    );
   }
   if (spec.kind !== 'etcd') return;
   restoreTool(spec.binary);
   const own = await minorVersionOf(spec.binary);
   if (own === undefined || version === undefined || own.localeCompare(version, 'en', { numeric: true }) >= 0) return;
   throw new UsageError(
-    `the backup is of etcd ${version}, and ${spec.binary} is ${own}, which cannot read newer data: use etcd ${version} or later`,
+    `the backup is from etcd ${version}, but ${spec.binary} is ${own} and cannot read newer data: use etcd ${version} or later`,
   );
 }
 

@@ -40,13 +40,13 @@ export async function inspectBackup(file: File, needsChecksum: boolean, signal: 
   const keys = new Map<ByteString, number>();
   const scan = await scanBackup(file, {
     signal,
-    withoutChecksum: needsChecksum ? `${SAVE_IT}, or check a copy with --skip-hash-check` : undefined,
+    withoutChecksum: needsChecksum ? `${SAVE_IT}, or pass --skip-hash-check to check a copied database` : undefined,
     onWrite: (key, encoded) => void (encoded === undefined ? keys.delete(key) : keys.set(key, crc32c(encoded))),
   });
   return { ...scan, keys, kinds: kindsOf([...keys.keys()]) };
 }
 
-export const SAVE_IT = 'save it with etcdctl snapshot save';
+export const SAVE_IT = 'create the backup with etcdctl snapshot save';
 
 interface ScanOptions {
   readonly signal: AbortSignal;
@@ -64,12 +64,14 @@ export async function scanBackup(file: File, { signal, withoutChecksum, onWrite 
   };
   const bolt = readBolt(file);
   const isWhole = await checksumMatches(file, turn);
-  if (isWhole === false) throw new BoltDamage('its checksum does not match, so its bytes have changed');
+  if (isWhole === false) throw new BoltDamage('the checksum does not match, so the file is corrupt');
   if (isWhole === undefined && withoutChecksum !== undefined) {
-    throw new BoltDamage(`it has no checksum, so it was cut off, or copied from a data directory: ${withoutChecksum}`);
+    throw new BoltDamage(
+      `the file has no checksum, so it is truncated or was copied from a data directory; ${withoutChecksum}`,
+    );
   }
   if (!bolt.buckets.includes(REVISION_BUCKET))
-    throw new BoltDamage('it has no keys: this is not the database of an etcd');
+    throw new BoltDamage('the file has no key bucket, so it is not an etcd database');
 
   let hash = 0;
   let revision = 0;
@@ -101,7 +103,7 @@ function storedKey(encoded: Uint8Array, revision: number): ByteString {
   try {
     return decodeKeyValue(encoded).key;
   } catch {
-    throw new BoltDamage(`the entry of revision ${revision} is damaged`);
+    throw new BoltDamage(`the entry for revision ${revision} is corrupt`);
   }
 }
 

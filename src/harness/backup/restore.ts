@@ -67,12 +67,12 @@ export async function compareKeys(
       const { kvs, more } = await control.range({ key: from, rangeEnd: '\0', limit, revision });
       for (const kv of kvs) {
         const expected = keys.get(kv.key);
-        if (expected === undefined) return 'it has a key that the backup does not have';
-        if (crc32c(encodeKeyValue(kv)) !== expected) return 'a key has another value than in the backup';
+        if (expected === undefined) return 'the restored member has a key that is not in the backup';
+        if (crc32c(encodeKeyValue(kv)) !== expected) return 'a restored key has a different value';
       }
       found += kvs.length;
       from = more ? `${kvs.at(-1)!.key}\0` : undefined;
     }
-    return found === keys.size ? undefined : `it has ${found} of ${keys.size} keys`;
+    return found === keys.size ? undefined : `the restored member has ${found} of ${keys.size} keys`;
   });
 }

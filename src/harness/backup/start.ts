@@ -68,7 +68,9 @@ export function restoreTool(etcd: string): string {
     const found = RESTORE_TOOLS.map((name) => resolve(folder, name)).find((file) => existsSync(file));
     if (found !== undefined) return found;
   }
-  throw new OperationError(`${etcd} needs etcdutl to restore the backup: put etcdutl into the same directory`);
+  throw new OperationError(
+    `etcdutl is required to restore the backup: install it in the same directory as ${etcd}, or in PATH`,
+  );
 }
 
 async function runRestore(
@@ -100,5 +102,7 @@ async function runRestore(
   const said = stderr.split('\n').map(withoutData).findLast(Boolean);
   const how = endedBy ?? code ?? `exit code ${exitCode}`;
   const reason = said === undefined ? how : `${how}, ${said}`;
-  throw new OperationError(`${tool} cannot restore the backup (${reason}): run its snapshot restore to see why`);
+  throw new OperationError(
+    `${tool} failed to restore the backup (${reason}): run its snapshot restore command manually for details`,
+  );
 }

@@ -69,8 +69,8 @@ export async function withUnpacked<T>(
     } catch (error) {
       options.signal.throwIfAborted();
       if (error instanceof NotUnpacked) throw error;
-      if (error instanceof Error && 'syscall' in error) throw new NotUnpacked(`unpacking failed: ${error.message}`);
-      throw new BoltDamage(`the ${wrapping} file is cut off or damaged (${errorMessage(error)})`);
+      if (error instanceof Error && 'syscall' in error) throw new NotUnpacked(`decompression failed: ${error.message}`);
+      throw new BoltDamage(`the ${wrapping} file is truncated or corrupt (${errorMessage(error)})`);
     }
     const path = join(folder.directory, 'db');
     const inner = wrappingOf(path);
@@ -83,7 +83,7 @@ export async function withUnpacked<T>(
 }
 
 function wrappedIn(tool: string): NotUnpacked {
-  return new NotUnpacked(`it was written by ${tool}: unpack or decrypt it first`);
+  return new NotUnpacked(`the file was created with ${tool}; extract or decrypt it first`);
 }
 
 function wrappingOf(path: string): string | undefined {
@@ -107,9 +107,13 @@ async function* limited(
   for await (const chunk of chunks) {
     bytes += chunk.length;
     if (bytes > limit.most)
-      throw new NotUnpacked(`it unpacks to over the limit of ${limitText(limit)}: unpack it first`);
+      throw new NotUnpacked(
+        `the uncompressed size exceeds the limit of ${limitText(limit)}; decompress the file first`,
+      );
     if (bytes > MOST_OF_FREE_SPACE * freeBytes) {
-      throw new NotUnpacked(`${join(folder, '..')} has too little free space: unpack it on another disk first`);
+      throw new NotUnpacked(
+        `not enough free space in ${join(folder, '..')}; decompress the file on another disk first`,
+      );
     }
     yield chunk;
   }
@@ -127,10 +131,10 @@ async function* unzipped(file: string): AsyncGenerator<Buffer> {
     for await (const one of zip.files()) files.push(one);
     const [backup, other] = files.length === 1 ? files : files.filter(hasSizeOfDatabase);
     if (backup === undefined || other !== undefined) {
-      throw new NotUnpacked(`it holds ${files.length} files: unzip it, and name the backup`);
+      throw new NotUnpacked(`the archive contains ${files.length} files; unzip it and pass the backup file`);
     }
     if (!backup.isReadable)
-      throw new NotUnpacked('it is encrypted, or uses a compression method that etcdmark cannot read: unzip it first');
+      throw new NotUnpacked('the archive is encrypted or uses an unsupported compression method; unzip it first');
     yield* backup.chunks();
   } finally {
     zip.close();

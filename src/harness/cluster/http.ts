@@ -29,7 +29,7 @@ export async function awaitHealthy(
 ): Promise<void> {
   const url = `${member.clientUrl}/health${allowsNoSpace ? '?exclude=NOSPACE' : ''}`;
   const untilMs = clock.nowMs() + readyTimeoutMs;
-  let last = 'no answer';
+  let last = 'no response';
   while (clock.nowMs() < untilMs) {
     signal?.throwIfAborted();
     if (member.failure !== undefined) throw new OperationError(member.failure);
@@ -43,7 +43,7 @@ export async function awaitHealthy(
     await pause(clock, POLL_MS);
   }
   throw new OperationError(
-    `${member.clientUrl} was not healthy within ${readyTimeoutMs / 1_000} s (${last}); ${member.logText()}`,
+    `${member.clientUrl} did not become healthy within ${readyTimeoutMs / 1_000} s (${last}); ${member.logText()}`,
   );
 }
 
@@ -58,7 +58,7 @@ export async function versionAt(url: string, timeoutMs: number, tls?: TlsOptions
   }
   const version = attempt(() => (JSON.parse(body) as { etcdserver?: unknown }).etcdserver);
   if (typeof version !== 'string')
-    throw new OperationError(`${endpoint} is not etcd: its /version has no "etcdserver"`);
+    throw new OperationError(`${endpoint} is not etcd: the /version response has no "etcdserver" field`);
   return version;
 }
 
@@ -66,16 +66,16 @@ function explain(error: unknown, url: string, timeoutMs: number, tls: TlsOptions
   const code = errorCode(error);
   const certificate = certificateProblem(error, tls);
   if (certificate !== undefined) return certificate;
-  if (code === 'ECONNREFUSED') return 'refuses connections: check that etcd is running there';
-  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return 'has an unknown host name';
+  if (code === 'ECONNREFUSED') return 'refused the connection: check that etcd is running there';
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return 'cannot be resolved: check the hostname';
   if (code === 'ABORT_ERR' || code === 'TimeoutError' || (error instanceof Error && error.name === 'TimeoutError')) {
-    return `did not answer within ${timeoutMs / 1_000} s`;
+    return `did not respond within ${timeoutMs / 1_000} s`;
   }
   if (url.startsWith('http:') && (code === 'ECONNRESET' || code?.startsWith('HPE_') === true)) {
-    return 'does not accept plain HTTP: if it uses TLS, write https:// or add --cacert';
+    return 'does not accept plain HTTP: if it uses TLS, use https:// or add --cacert';
   }
   if (url.startsWith('https:') && (code === 'EPROTO' || code === 'ECONNRESET')) {
-    return 'does not accept TLS: write http:// or remove --cacert, --cert and --key';
+    return 'does not accept TLS: use http://, or remove --cacert, --cert and --key';
   }
   return `cannot be used: ${errorMessage(error)}`;
 }
@@ -126,7 +126,7 @@ export function httpGetBytes(...args: Parameters<typeof getRequest>): Promise<Ht
         parts.push(part);
         bytes += part.length;
         if (bytes > MAX_RESPONSE_BYTES) {
-          request.destroy(new Error(`the response of ${url} is larger than ${MAX_RESPONSE_BYTES} bytes`));
+          request.destroy(new Error(`the response from ${url} exceeds ${MAX_RESPONSE_BYTES} bytes`));
         }
       });
       response.once('error', reject);

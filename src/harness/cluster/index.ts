@@ -84,7 +84,7 @@ export async function checkTarget(spec: TargetSpec): Promise<void> {
 export function readModel(text: string): DiskModel {
   return readDiskModel(text, (path) => {
     const json = decodeText(readUserBytes(path));
-    assertJsonWithinLimits(json, 'it');
+    assertJsonWithinLimits(json, 'the file');
     return json;
   });
 }
@@ -92,7 +92,7 @@ export function readModel(text: string): DiskModel {
 /** A cluster that is already running. All its endpoints must answer as etcd does. */
 async function useEndpoints(connection: ControlOptions, timeoutMs: number): Promise<Target> {
   const urls = endpointUrls(connection);
-  if (urls.length === 0) throw new UsageError('--endpoints is empty: write host:port,host:port');
+  if (urls.length === 0) throw new UsageError('--endpoints is empty: use host:port,host:port');
   return withControl({ dialTimeoutMs: timeoutMs, ...connection, timeoutMs }, async (control) => {
     const statuses = await Promise.all(
       control.endpoints.map(({ text }, i) =>
@@ -162,7 +162,7 @@ export function endpointUrls({ endpoints, tls }: ControlOptions): string[] {
       secure = tls !== undefined,
     } = typeof endpoint === 'string' ? parseEndpoint(endpoint) : endpoint;
     if ('path' in address) {
-      throw new UsageError(`endpoint '${text}' is a unix socket, but a load needs TCP: give host:port`);
+      throw new UsageError(`endpoint '${text}' is a Unix socket, but workloads require TCP: use host:port`);
     }
     return `${secure ? 'https' : 'http'}://${formatAddress(address)}`;
   });

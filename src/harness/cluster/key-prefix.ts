@@ -65,11 +65,11 @@ export async function findKubernetesPrefix(
   }
   for (let page = 0, from = '\0'; page < MOST_PAGES; page++) {
     const keys = await keysIn(from, '\0', PAGE_KEYS);
-    if (keys === undefined) return { unknown: 'this user may not read all keys' };
+    if (keys === undefined) return { unknown: 'the user does not have permission to read all keys' };
     const prefix = keys.map(kubernetesPrefixOf).find((one) => one !== undefined);
     if (prefix !== undefined) return { prefix };
     if (keys.length < PAGE_KEYS) return {};
     from = `${keys.at(-1)}\0`;
   }
-  return { unknown: `only its first ${(PAGE_KEYS * MOST_PAGES).toLocaleString('en')} keys were searched` };
+  return { unknown: `only the first ${(PAGE_KEYS * MOST_PAGES).toLocaleString('en')} keys were searched` };
 }

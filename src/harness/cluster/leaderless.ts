@@ -35,7 +35,7 @@ export async function leaderlessMembers(
   const stored = directory === undefined ? [] : membersInDirectory(directory);
   if (stored.length === 0) {
     throw new OperationError(
-      'the cluster has no leader, as its metrics show, and a login needs a quorum. Start the stopped members, or run this as root on the machine of a running one, whose data names the others',
+      'the metrics show that the cluster has no leader, and authentication requires quorum: start the stopped members, or rerun as root on the host of a running member to read the member list from its data directory',
     );
   }
   return Promise.all(

@@ -23,7 +23,7 @@ export interface Links {
 export async function startLinks(plan: LinkPlan): Promise<Links> {
   const thread = new Worker(compiledEntry('harness/cluster/link-worker.js'), { workerData: plan, execArgv: [] });
   let failure: string | undefined;
-  thread.on('error', (error) => (failure = `the links between the members failed: ${errorMessage(error)}`));
+  thread.on('error', (error) => (failure = `the peer latency proxy failed: ${errorMessage(error)}`));
   await once(thread, 'message').catch(() => {
     throw new OperationError(failure);
   });

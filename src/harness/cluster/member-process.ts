@@ -21,9 +21,9 @@ const VERSION_TIMEOUT_MS = 2_000;
 
 /** Why the system cannot start a program, and what to do. */
 const START_ERRORS: Readonly<Record<string, string>> = {
-  ENOENT: 'it does not exist; give its path, or its name in PATH',
-  EACCES: 'it is not executable; give the path of the program',
-  ENOEXEC: 'it is not a program for this machine',
+  ENOENT: 'file not found; pass a path or the name of a binary in PATH',
+  EACCES: 'file is not executable; pass the path to the binary',
+  ENOEXEC: 'binary was not built for this platform',
 };
 
 interface MemberCommand {
@@ -100,7 +100,7 @@ export class MemberProcess implements Member {
       const how = signal === undefined ? exit : `signal ${signal}`;
       const startError = START_ERRORS[errorCode(result) ?? ''];
       if (startError !== undefined) this.failure = `${this.name}: cannot start ${file}: ${startError}`;
-      else if (!this.expected) this.failure = `${this.name} (${file}) ended: ${how}; ${this.logText()}`;
+      else if (!this.expected) this.failure = `${this.name} (${file}) exited unexpectedly: ${how}; ${this.logText()}`;
     });
   }
 
@@ -137,13 +137,13 @@ export class MemberProcess implements Member {
       .split('\n')
       .filter((line) => line.trim() !== '');
     const errors = lines.filter((line) => ERROR_LINE.test(line));
-    if (lines.length === 0) return 'its log is empty';
+    if (lines.length === 0) return 'no log output';
     const shown = (errors.length > 0 ? errors : lines)
       .map(this.command.holdsSecrets ? withoutData : readableLine)
       .filter((line) => line !== '')
       .slice(-LOG_LINES_IN_ERROR);
-    if (shown.length === 0) return 'its log is not shown, because it can name keys of the backup';
-    return `its log says: ${[...new Set(shown)].join(' | ')}`;
+    if (shown.length === 0) return 'log omitted because it may contain keys from the backup';
+    return `log: ${[...new Set(shown)].join(' | ')}`;
   }
 
   private keep(text: string): void {

@@ -33,7 +33,9 @@ export async function portsFrom(first: number, count: number): Promise<number[]>
   for (const port of ports) {
     const server = await listen({ port, host: '127.0.0.1' });
     if (server === undefined) {
-      throw new OperationError(`port ${port} cannot be used: the members need ${first} to ${first + count - 1}`);
+      throw new OperationError(
+        `port ${port} is not available: the members need ports ${first} to ${first + count - 1}`,
+      );
     }
     await close(server);
   }
@@ -49,7 +51,7 @@ async function hold({ first, last }: PortRange): Promise<Server> {
     if (server !== undefined) return server;
     release();
   }
-  throw new OperationError(`found no free port between ${first} and ${last} in ${MAX_ATTEMPTS} attempts`);
+  throw new OperationError(`no free port found between ${first} and ${last} after ${MAX_ATTEMPTS} attempts`);
 }
 
 /**

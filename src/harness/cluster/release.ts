@@ -46,7 +46,7 @@ class HttpStatusError extends OperationError {
   readonly status: number;
 
   constructor(url: string, status: number) {
-    super(`${url} answered ${status}`);
+    super(`${url} returned HTTP ${status}`);
     this.status = status;
   }
 }
@@ -58,9 +58,11 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
   const hasTools = RESTORE_TOOLS.some((tool) => existsSync(join(folder, version, tool)));
   if (existsSync(binary) && (hasTools || !options.needsTools)) return binary;
   const processor = process.platform === 'linux' ? PROCESSORS[process.arch] : undefined;
-  const instead = `give the path of an etcd ${version} binary instead`;
+  const instead = `pass the path to an etcd ${version} binary instead`;
   if (processor === undefined) {
-    throw new OperationError(`etcd ${version} is not downloaded for ${process.platform} ${process.arch}: ${instead}`);
+    throw new OperationError(
+      `downloading etcd ${version} is not supported on ${process.platform} ${process.arch}: ${instead}`,
+    );
   }
   const name = `etcd-v${version}-linux-${processor}`;
   const archiveUrl = `${url}/v${version}/${name}.tar.gz`;
@@ -72,7 +74,7 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
       .split('\n')
       .map((line) => line.trim().split(/\s+\*?/))
       .find(([, file]) => file === `${name}.tar.gz`)?.[0];
-    if (expected === undefined) throw new OperationError(`SHA256SUMS has no line for ${name}.tar.gz`);
+    if (expected === undefined) throw new OperationError(`SHA256SUMS has no entry for ${name}.tar.gz`);
     const archive = await downloadWithRetries(archiveUrl, options);
     if (createHash('sha256').update(archive).digest('hex') !== expected) {
       throw new OperationError('the archive does not match SHA256SUMS');
@@ -108,7 +110,7 @@ function reasonText(error: unknown): string {
   const text = errorMessage(error);
   const status = proxyStatus(text);
   if (status === undefined) return text;
-  return `the proxy answered ${status}${status === 407 ? ', so its address lacks a valid user and password' : ''}`;
+  return `the proxy returned HTTP ${status}${status === 407 ? ' (the proxy URL needs a valid user and password)' : ''}`;
 }
 
 /** The HTTP status with which a proxy refused a request. undici reports it only in the error message. */

@@ -133,8 +133,8 @@ export function fullVolumeError(directory: string): OperationError | undefined {
   const freeBytes = freeBytesOf(directory);
   if (freeBytes >= SEGMENT_BYTES) return undefined;
   return new DataDirectoryError(
-    `the volume ran full (${formatBytes(freeBytes)} free in ${directory}), and etcd needs ${formatBytes(SEGMENT_BYTES)} ` +
-      'for the next segment of its log: use a larger volume with --data-root, or a shorter --duration',
+    `the volume is full (${formatBytes(freeBytes)} free in ${directory}), and etcd needs ${formatBytes(SEGMENT_BYTES)} ` +
+      'for the next WAL segment: use --data-root on a larger volume, or a shorter --duration',
   );
 }
 
@@ -165,9 +165,7 @@ function faultsOf(
   const of = (name: string): MemberProcess => {
     const member = members.find((each) => each.name === name);
     if (member === undefined)
-      throw new OperationError(
-        `there is no member '${name}'; the members are ${members.map((m) => m.name).join(', ')}`,
-      );
+      throw new OperationError(`unknown member '${name}': use one of ${members.map((m) => m.name).join(', ')}`);
     return member;
   };
   return {

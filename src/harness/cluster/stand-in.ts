@@ -14,12 +14,12 @@ export interface StandIn {
 
 const REFUSALS = {
   'grpc-proxy': {
-    what: "etcd's grpc-proxy, which hides the members behind it",
-    next: 'Give the addresses of the members in --endpoints',
+    what: 'an etcd grpc-proxy, which hides the members behind it',
+    next: 'Pass the member addresses in --endpoints',
   },
   kine: {
-    what: 'kine, which keeps the data of Kubernetes in an SQL database and has no etcd',
-    next: 'To test the disk of that database: etcdmark probe DIRECTORY',
+    what: 'kine, not etcd: the Kubernetes data is stored in a SQL database',
+    next: 'To test the database disk, run: etcdmark probe DIRECTORY',
   },
 };
 

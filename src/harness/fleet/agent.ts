@@ -161,7 +161,7 @@ function listeningEtcd(tree: Tree): LiveEtcd | undefined {
   const port = [CLIENT_PORT, PEER_PORT].find((one) => listeners.some((listener) => listener.port === one));
   if (port === undefined) return undefined;
   const metricsUrls = METRICS_URLS.filter((url) => listenersAt(listeners, new URL(url)).length > 0);
-  return { evidence: `something listens on port ${port}, as etcd does`, metricsUrls };
+  return { evidence: `a process is listening on etcd port ${port}`, metricsUrls };
 }
 
 async function answer(line: string, calls: AgentCalls, send: (message: AgentMessage) => void): Promise<void> {
@@ -235,7 +235,7 @@ function agentCalls({ clock, environment, isContainer, probeResult }: AgentOptio
       turns = takeTurns(path, nodeDisk());
     },
     setHeavy: async ({ isOn }) => {
-      if (turns === undefined) throw new OperationError('no turns have begun');
+      if (turns === undefined) throw new OperationError('the shared storage check has not started');
       await turns.setHeavy(isOn);
     },
     takeMedian: () => Promise.resolve({ medianMs: turns?.take() ?? null }),

@@ -126,7 +126,7 @@ export function connectAgent({ host, child, clock, explain, onText }: AgentConne
   };
   let ping = clock.after(PING_MS, function again() {
     if (heardMs !== undefined && clock.nowMs() - heardMs > SILENCE_MS) {
-      fail(`it has not answered for ${SILENCE_MS / 1000} s: check that the host runs`);
+      fail(`no response for ${SILENCE_MS / 1000} s: check that the host is up`);
       child.kill();
       return;
     }

@@ -42,22 +42,22 @@ export function pendingReason(waiting: WaitingPod): PendingReason | undefined {
   const newest = (reason: string): string | undefined => warnings.findLast((one) => one.reason === reason)?.message;
   if (isScheduled) {
     const trouble = warnings.findLast(({ reason }) => reason !== 'FailedScheduling' && reason !== 'FailedBinding');
-    return trouble && { text: `its pod does not start (${trouble.message})`, isFinal: false };
+    return trouble && { text: `the pod is not starting (${trouble.message})`, isFinal: false };
   }
   const refusal = claim === undefined && claimEvents.length === 0 ? newest('FailedBinding') : undefined;
   if (refusal?.includes('forbidden') === true) {
     const next = refusal.includes('quota')
       ? 'raise the quota, or use a smaller --volume-size'
-      : 'use another --volume-size or --namespace';
+      : 'use a different --volume-size or --namespace';
     return {
-      text: `the namespace refuses the claim (${refusal.replace(/^.*forbidden: /, '')}): ${next}`,
+      text: `the PVC was rejected (${refusal.replace(/^.*forbidden: /, '')}): ${next}`,
       isFinal: true,
     };
   }
   const scheduling = newest('FailedScheduling')?.replace(/\.? (no new claims|preemption:).*$/, '');
   const unbound = claim?.spec.volumeName === undefined ? unboundReason(waiting, scheduling ?? '') : undefined;
   if (unbound !== undefined || scheduling === undefined) return unbound;
-  return { text: `no node takes its pod (${scheduling}): see --node-selector and --tolerate`, isFinal: false };
+  return { text: `the pod cannot be scheduled (${scheduling}): check --node-selector and --tolerate`, isFinal: false };
 }
 
 function unboundReason(
@@ -65,32 +65,34 @@ function unboundReason(
   scheduling: string,
 ): PendingReason | undefined {
   const pending = (why: string, isFinal: boolean): PendingReason => ({
-    text: `the claim stays Pending, because ${why}`,
+    text: `the PVC is Pending because ${why}`,
     isFinal,
   });
   const failure = claimEvents.findLast(({ type }) => type === 'Warning')?.message ?? '';
   if (/^storageclass\S* ".*" not found/.test(failure)) {
     if (knownClasses === undefined)
-      return pending('there is no such StorageClass: ask your administrator for the names', true);
-    const next =
-      knownClasses.length === 0 ? 'the cluster has none, so create one' : `use one of ${knownClasses.join(', ')}`;
-    return pending(`there is no such StorageClass: ${next}`, true);
+      return pending('the StorageClass does not exist: ask your administrator which classes are available', true);
+    const next = knownClasses.length === 0 ? 'create one first' : `use one of ${knownClasses.join(', ')}`;
+    return pending(`the StorageClass does not exist: ${next}`, true);
   }
   const size = quantityOf(volumeBytes);
   const next = 'add a PersistentVolume, or use a smaller --volume-size';
   if (failure.includes('no volume plugin matched')) {
-    return pending(`the class has no provisioner and no free volume of ${size}: ${next}`, true);
+    return pending(`the StorageClass has no provisioner and no available ${size} volume: ${next}`, true);
   }
   if (scheduling.includes('find available persistent volumes')) {
-    const why = `the class has no free volume of ${size} and makes none on the nodes that take the pod (${scheduling}): ${next}`;
+    const why = `the StorageClass has no available ${size} volume and provisions none on the eligible nodes (${scheduling}): ${next}`;
     // A full node may have the volume, and get room.
     return pending(why, !scheduling.includes('Insufficient'));
   }
-  if (failure !== '') return pending(`its provisioner fails (${failure})`, false);
+  if (failure !== '') return pending(`provisioning failed (${failure})`, false);
   const asked = claimEvents.findLast(({ reason }) => reason === 'ExternalProvisioning')?.message;
   if (asked === undefined) return undefined;
-  const provisioner = /provisioner ['"]([^'"]+)/.exec(asked)?.[1] ?? 'of the class';
-  return pending(`the provisioner ${provisioner} has made no volume: check that it is installed and runs`, false);
+  const provisioner = /provisioner ['"]([^'"]+)/.exec(asked)?.[1] ?? 'of the StorageClass';
+  return pending(
+    `the provisioner ${provisioner} has not created a volume: check that it is installed and running`,
+    false,
+  );
 }
 
 /** Whether Kubernetes is about to delete this volume, or to offer it again. */
@@ -111,20 +113,20 @@ export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, fla
   if (spec.persistentVolumeReclaimPolicy !== 'Retain') {
     const why = status?.message === undefined ? '' : ` (${status.message})`;
     return {
-      text: `Kubernetes has not deleted the volume ${name}${why}. If it stays, remove it with this command, and then its storage by hand:`,
+      text: `Kubernetes has not deleted volume ${name}${why}. If the volume remains, delete it with this command, then delete the backing storage manually:`,
       command: kubectlCommand(flags, 'delete', 'pv', name),
     };
   }
-  const stays = `The volume ${name} stays, because its reclaim policy is Retain.`;
+  const stays = `Volume ${name} was kept because its reclaim policy is Retain.`;
   // Deleting only the object would leave the storage behind it, and its bill.
   if (annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined) {
     return {
-      text: `${stays} To remove it with its storage:`,
+      text: `${stays} To delete the volume and its backing storage:`,
       command: patch({ persistentVolumeReclaimPolicy: 'Delete' }),
     };
   }
   return {
-    text: `${stays} It was there before. To free it for the next claim:`,
+    text: `${stays} The volume existed before the probe. To make it available again:`,
     command: patch({ claimRef: null }),
   };
 }
@@ -134,9 +136,9 @@ export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, fla
  * before, so the command only looks, and it is for an administrator's own kubeconfig.
  */
 export function unseenLeftover(name: string | undefined, job: string): Leftover {
-  const volume = name === undefined ? `the volume of the claim that starts with ${job}` : `the volume ${name}`;
+  const volume = name === undefined ? `the volume of PVC ${job}-*` : `volume ${name}`;
   return {
-    text: `Cannot see whether ${volume} is gone. With the reclaim policy Retain it stays as Released. An administrator can look for it:`,
+    text: `Could not verify that ${volume} was deleted. With the Retain reclaim policy, it remains in the Released state. An administrator can check with:`,
     command: kubectlCommand([], 'get', 'pv', ...(name === undefined ? [] : [name])),
   };
 }

@@ -119,13 +119,13 @@ export function printedClassJobs(
   const kubectl = namespace === undefined ? 'kubectl' : `kubectl --namespace ${shellWord(namespace)}`;
   const ours = `--selector app.kubernetes.io/name=etcdmark,${COMPONENT.key}=${COMPONENT.value}`;
   const notes = [
-    'One Job for each StorageClass; they take turns. A Job completes if its class passes.',
+    'One Job per StorageClass. The probes run one at a time, and a Job succeeds if its StorageClass passes.',
     'On OpenShift, remove runAsUser, runAsGroup and fsGroup.',
-    `Apply them: ${kubectl} apply --filename FILE`,
+    `Apply the Jobs: ${kubectl} apply --filename FILE`,
     `Read the results: ${kubectl} logs ${ours}`,
     `If a pod stays Pending: ${kubectl} describe pods,pvc ${ours}`,
-    `Remove them with their claims, which otherwise stay for a day: ${kubectl} delete jobs ${ours}`,
-    'A volume with the reclaim policy Retain stays even then: kubectl get pv shows it as Released.',
+    `Delete the Jobs and their PVCs (otherwise kept for a day): ${kubectl} delete jobs ${ours}`,
+    'Volumes with the Retain reclaim policy are not deleted; kubectl get pv lists them as Released.',
   ];
   return yamlOf(notes, jobs);
 }

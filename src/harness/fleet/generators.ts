@@ -23,7 +23,7 @@ export async function generatorsOn(agents: readonly Agent[], count: number, cloc
   if (startSkewMs > MOST_SKEW_MS) {
     const worst = agents[clocks.findIndex(({ errorMs }) => errorMs === first)]!;
     throw new OperationError(
-      `the load generators could start ${startSkewMs.toFixed(0)} ms apart, because ${worst.host} answers only after ${(2 * first).toFixed(0)} ms; at most ${MOST_SKEW_MS} ms are allowed: start etcdmark nearer to the hosts`,
+      `the load generators could start ${startSkewMs.toFixed(0)} ms apart (limit ${MOST_SKEW_MS} ms) because the RTT to ${worst.host} is ${(2 * first).toFixed(0)} ms: run etcdmark closer to the hosts`,
     );
   }
   let generators = 0;

@@ -76,7 +76,7 @@ export async function startJob(
       // A node that is gone never confirms the end of its pod.
       const left = await kubectl.list<KubernetesPod>('pods', '--selector', selectorOf(name));
       for (const { metadata, spec } of left) {
-        onNotice(`${spec.nodeName ?? metadata.name}: its pod did not end. ${leftover}`);
+        onNotice(`${spec.nodeName ?? metadata.name}: the pod did not terminate. ${leftover}`);
         await kubectl.run(['delete', 'pod', metadata.name, '--ignore-not-found', '--force', '--grace-period=0']);
       }
       await kubectl.run(remove);
@@ -107,7 +107,7 @@ export async function startJob(
     failed.sort(byHost);
     return { agents, failed, close };
   } catch (error) {
-    await close().catch((left: unknown) => onNotice(`could not remove the Job ${name}: ${errorMessage(left)}`));
+    await close().catch((left: unknown) => onNotice(`could not delete Job ${name}: ${errorMessage(left)}`));
     throw error;
   }
 }
@@ -142,7 +142,7 @@ async function startedPods(
     if (listed.length === 0 && waitedMs > NO_PODS_MS) {
       const why = await whyNot(kubectl, job);
       if (/forbidden|violates/.test(why)) {
-        throw new OperationError(`the cluster refuses the pods: ${why}. ${refusalHint(why)}`);
+        throw new OperationError(`the cluster rejected the pods: ${why}. ${refusalHint(why)}`);
       }
     }
     await pause(clock, POLL_MS);

@@ -43,7 +43,7 @@ export function kubectlFor(options: KubectlOptions): Kubectl {
       detached: true,
       maxBuffer: 100_000_000,
     });
-    if (code === 'ENOENT') throw new OperationError('kubectl is not installed: --kubernetes needs it in PATH');
+    if (code === 'ENOENT') throw new OperationError('kubectl not found: --kubernetes requires kubectl in PATH');
     if (failed) throw new OperationError(`kubectl ${args[0]!}: ${lastLine(stderr) ?? `exit code ${exitCode}`}`);
     return stdout;
   };
@@ -59,7 +59,7 @@ export function kubectlFor(options: KubectlOptions): Kubectl {
       const child = spawn('kubectl', args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
       child.on('error', () => undefined);
       const explain = (stderr: string): string =>
-        `the connection to its pod ended (${lastLine(stderr) ?? 'without a message'})`;
+        `lost the connection to the pod (${lastLine(stderr) ?? 'no error message'})`;
       return connectAgent({ host, child, clock, explain });
     },
   };

@@ -26,7 +26,7 @@ export async function startOnNodes(options: NodeOptions): Promise<StartedAgents>
   const distribution = options.distribution ?? nodeDistribution(nodes[0]!);
   const path = directoryOnNodes({ ...options, distribution });
   if (options.path === undefined)
-    onNotice(`assuming that etcd's data is in ${path}; name another directory after probe`);
+    onNotice(`assuming the etcd data directory is ${path}; to override, run etcdmark fleet probe PATH`);
   const failed = nodes.flatMap((node) => {
     const error = unusable(node, tolerated);
     return error === undefined ? [] : [{ host: node.metadata.name, error }];
@@ -48,7 +48,7 @@ export async function startOnNodes(options: NodeOptions): Promise<StartedAgents>
     tolerated,
     deadlineS: DEADLINE_S,
   });
-  const leftover = `When the node is back, remove ${path}/${name} there`;
+  const leftover = `When the node is back, delete ${path}/${name} on it`;
   const refusalHint = admissionHint(options);
   const started = await startJob({ name, job, count: usable.length, leftover, refusalHint }, options, kubectl, (pods) =>
     usable.map(({ metadata, status }) => ({
@@ -67,7 +67,7 @@ async function firstNodes(kubectl: Kubectl, selectors: readonly string[]): Promi
     if (nodes.length > 0) return nodes;
   }
   throw new OperationError(
-    `no node has the label ${selectors.join(' or ')}: choose the nodes with --node-selector LABEL, see kubectl get nodes --show-labels`,
+    `no node has the label ${selectors.join(' or ')}: select nodes with --node-selector LABEL (see kubectl get nodes --show-labels)`,
   );
 }
 
@@ -75,7 +75,7 @@ async function firstNodes(kubectl: Kubectl, selectors: readonly string[]): Promi
 export async function startGeneratorPods(count: number, options: KubernetesOptions): Promise<StartedAgents> {
   const name = jobName();
   const job = generatorJob({ ...AGENT_JOB, name, completions: count, image: options.image, deadlineS: DEADLINE_S });
-  const leftover = 'It wrote nothing to the node';
+  const leftover = 'No files were left on the node';
   const refusalHint = admissionHint(options);
   return startJob({ name, job, count, leftover, refusalHint }, options, kubectlFor(options), (pods) =>
     Array.from({ length: count }, (_, i) => {

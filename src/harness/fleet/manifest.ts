@@ -208,8 +208,8 @@ export function standaloneJob(
 export function admissionText(namespace: string, isOpenShift: boolean): string {
   const allow = isOpenShift
     ? `If no security context constraint allows them: oc adm policy add-scc-to-user privileged -z default -n ${namespace}`
-    : `If pod security forbids them: kubectl label namespace ${namespace} pod-security.kubernetes.io/enforce=privileged`;
-  return `The Job needs a namespace that allows hostPath volumes and the network of the node. ${allow}`;
+    : `If Pod Security Admission rejects them: kubectl label namespace ${namespace} pod-security.kubernetes.io/enforce=privileged`;
+  return `The Job requires a namespace that allows hostPath volumes and hostNetwork. ${allow}`;
 }
 
 /** What `kubectl get pods -o json` tells about one pod, as far as it is used. */
@@ -244,27 +244,27 @@ export function podState({ metadata, status }: KubernetesPod, image: string | un
     const { reason = '', message = '' } = state.waiting ?? {};
     if (/Image/.test(reason)) {
       const what =
-        image === undefined ? 'the node has no image etcdmark' : `the image ${image} cannot be used (${reason})`;
+        image === undefined ? 'the etcdmark image is not present on the node' : `cannot use image ${image} (${reason})`;
       const push = 'docker tag etcdmark REGISTRY/etcdmark && docker push REGISTRY/etcdmark';
-      return { kind: 'failed', why: `${what}: run ${push}, and use --image REGISTRY/etcdmark` };
+      return { kind: 'failed', why: `${what}: run ${push}, then pass --image REGISTRY/etcdmark` };
     }
     if (/^(CreateContainer|RunContainer|Crash)/.test(reason)) {
       return {
         kind: 'failed',
-        why: `the container does not start (${[reason, message].filter(Boolean).join(': ')}): check --image`,
+        why: `the container failed to start (${[reason, message].filter(Boolean).join(': ')}): check --image`,
       };
     }
   }
   const check = status.initContainerStatuses?.find(({ name }) => name === 'image-check')?.state.terminated;
   if (check !== undefined && check.exitCode !== 0) {
-    const why = `the image does not run etcdmark (exit code ${check.exitCode}): check --image, and that it is built for the node's CPU`;
+    const why = `the image failed to run etcdmark (exit code ${check.exitCode}): check --image, and that it matches the node's CPU architecture`;
     return { kind: 'failed', why };
   }
   const agent = status.containerStatuses?.[0]?.state;
   if (agent?.running !== undefined) return { kind: 'running' };
   if (agent?.terminated !== undefined || status.phase === 'Failed') {
-    const why = status.message ?? agent?.terminated?.reason ?? status.reason ?? 'it ended';
-    return { kind: 'failed', why: `the pod ${metadata.name} ended early (${why})` };
+    const why = status.message ?? agent?.terminated?.reason ?? status.reason ?? 'no reason given';
+    return { kind: 'failed', why: `pod ${metadata.name} terminated early (${why})` };
   }
   return { kind: 'waiting' };
 }

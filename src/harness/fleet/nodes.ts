@@ -37,12 +37,12 @@ export function unusable(
 ): string | undefined {
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
   if (ready?.status !== 'True') {
-    return `the node is not ready (${ready?.message ?? 'its kubelet does not report'}): see kubectl describe node ${name}`;
+    return `the node is not ready (${ready?.message ?? 'no status from the kubelet'}): see kubectl describe node ${name}`;
   }
-  if (spec.unschedulable === true) return `the node is cordoned: kubectl uncordon ${name}`;
+  if (spec.unschedulable === true) return `the node is cordoned: run kubectl uncordon ${name}`;
   const allowed = [...SERVER_TAINTS, ...tolerated];
   const taint = spec.taints?.find(({ key, effect }) => effect !== 'PreferNoSchedule' && !allowed.includes(key));
-  return taint && `the node has the taint ${taint.key}: allow it with --tolerate ${taint.key}`;
+  return taint && `the node has the taint ${taint.key}: add --tolerate ${taint.key}`;
 }
 
 export interface NodeRequirement {
@@ -61,7 +61,9 @@ export function parseNodeSelector(selector: string): NodeRequirement[] {
       /^\s*([\w./-]+)\s+(in|notin)\s*\(([\w.,\s-]+)\)\s*$/.exec(part) ??
       [];
     if (key === undefined) {
-      throw new UsageError(`--node-selector: ${JSON.stringify(selector)} is not a selector: write it like pool=etcd`);
+      throw new UsageError(
+        `--node-selector: ${JSON.stringify(selector)} is not a valid selector: use a value such as pool=etcd`,
+      );
     }
     const isNegated = ['!=', 'notin'].includes(operator);
     return { key, operator: isNegated ? 'NotIn' : 'In', values: values.split(',').map((value) => value.trim()) };

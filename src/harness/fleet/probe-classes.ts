@@ -66,7 +66,7 @@ export async function probeClasses(
   for (const [i, storageClass] of options.classes.entries()) {
     measured.push(
       options.signal.aborted
-        ? { host: storageClass, error: 'interrupted before its turn' }
+        ? { host: storageClass, error: 'interrupted before the probe started' }
         : await probeClass(storageClass, cluster, { ...probe, path: MOUNT }, environment, steps[i]!),
     );
   }
@@ -94,11 +94,11 @@ async function probeClass(
         name,
         job,
         count: 1,
-        leftover: 'Its volume may stay attached to the node',
-        refusalHint: () => 'Use a namespace that allows them, with --namespace',
+        leftover: 'The volume may remain attached to the node',
+        refusalHint: () => 'Use --namespace to choose a namespace that allows them',
         whyHopeless: pendingWatch(storageClass, name, cluster),
         beforeRemoval: async () => {
-          progress.update({ phase: `${storageClass}: removing the claim`, elapsedS: 0 });
+          progress.update({ phase: `${storageClass}: deleting the PVC`, elapsedS: 0 });
           seen.claim = await claimOf(name, kubectl);
         },
       },
@@ -112,12 +112,15 @@ async function probeClass(
     measured = agents[0] === undefined ? failed[0]! : await probeHost(agents[0], { probe }, environment, step);
     await close().catch((error: unknown) => {
       seen.unremoved = {
-        text: `The Job ${name} and its claim could not be removed (${errorMessage(error)}). Kubernetes removes them later, or now with:`,
+        text: `Could not delete Job ${name} and its PVC (${errorMessage(error)}). Kubernetes will delete them later. To delete them now:`,
         command: kubectlCommand(scopeFlags(cluster), 'delete', 'job', name),
       };
     });
   } catch (error) {
-    measured = { host: storageClass, error: signal.aborted ? 'interrupted before its probe' : errorMessage(error) };
+    measured = {
+      host: storageClass,
+      error: signal.aborted ? 'interrupted before the probe started' : errorMessage(error),
+    };
   }
   const { node, claim, unremoved } = seen;
   const volume = claim?.spec.volumeName;
@@ -158,13 +161,11 @@ function pendingWatch(
     });
     if (reason?.isFinal === true) return reason.text;
     if (waitedMs > START_MS) {
-      return (
-        reason?.text ?? 'its pod did not start in time, and no event that you may read says why: see kubectl get events'
-      );
+      return reason?.text ?? 'the pod did not start in time, and no visible event explains why: see kubectl get events';
     }
     if (reason !== undefined && reason.text !== told) {
       told = reason.text;
-      onNotice(`${storageClass}: waiting for up to ${START_MS / 60_000} minutes; so far ${told}`);
+      onNotice(`${storageClass}: waiting up to ${START_MS / 60_000} minutes; ${told}`);
     }
     return undefined;
   };

@@ -29,11 +29,11 @@ export async function probeFleet(
   const live = agents.find((agent) => members.get(agent)!.evidence !== undefined);
   if (plan.allAtOnce && live !== undefined) {
     throw new UsageError(
-      `--all-at-once would slow down a running etcd: on ${live.host}, ${members.get(live)!.evidence}. Remove --all-at-once`,
+      `--all-at-once would slow down a running etcd (${live.host}: ${members.get(live)!.evidence}): remove --all-at-once`,
     );
   }
   const { progress } = environment;
-  const trips = agents.length > 1 ? { phase: 'timing the round trips', aboutS: 2 * agents.length } : undefined;
+  const trips = agents.length > 1 ? { phase: 'measuring peer RTT', aboutS: 2 * agents.length } : undefined;
   const search = plan.allAtOnce && agents.length > 1 ? sharedStorageStep(agents) : undefined;
   const probes = (plan.allAtOnce ? ['all disks'] : agents.map(({ host }) => host)).map((name) => ({
     phase: `probing ${name}`,
@@ -56,7 +56,7 @@ export async function probeHost(
   { signal, progress, onPartial }: FleetEnvironment,
   step: Step,
 ): Promise<MeasuredHost> {
-  if (signal.aborted) return { host: agent.host, error: 'interrupted before its turn' };
+  if (signal.aborted) return { host: agent.host, error: 'interrupted before the probe started' };
   progress.begin(step);
   const stop = (): void => void agent.call('stop', {}).catch(() => undefined);
   signal.addEventListener('abort', stop);
@@ -90,7 +90,7 @@ async function oneAfterAnother(
     const { unreadable } = members.get(agent)!;
     if (unreadable !== undefined) {
       progress.note(
-        `${agent.host}: cannot watch the leader of its etcd (${unreadable}). Watch it yourself with etcdctl endpoint status, and press Ctrl-C if it changes.`,
+        `${agent.host}: cannot monitor the etcd leader (${unreadable}). Monitor it with etcdctl endpoint status, and press Ctrl-C if the leader changes.`,
       );
     }
   }
@@ -103,10 +103,9 @@ async function oneAfterAnother(
       const first = await ask(agent);
       // One answer may be late on a busy machine.
       const { health, unreadable } = first.health === undefined ? await ask(agent) : first;
-      if (health === undefined) return `the etcd on ${agent.host} does not answer (${unreadable})`;
-      if (!health.hasLeader) return `the etcd on ${agent.host} has no leader`;
-      if (health.leaderChanges > members.get(agent)!.health!.leaderChanges)
-        return 'the cluster has elected a new leader';
+      if (health === undefined) return `etcd on ${agent.host} is not responding (${unreadable})`;
+      if (!health.hasLeader) return `etcd on ${agent.host} has no leader`;
+      if (health.leaderChanges > members.get(agent)!.health!.leaderChanges) return 'a leader election occurred';
     }
     return undefined;
   };
@@ -135,7 +134,7 @@ async function oneAfterAnother(
     watching.isOver = true;
     stopped = await leaderWatch;
     hosts.push(host);
-    if (stopped !== undefined) progress.note(`Stopped while ${agent.host} was probed: ${stopped}`);
+    if (stopped !== undefined) progress.note(`Stopped while probing ${agent.host}: ${stopped}`);
   }
   return hosts;
 }
@@ -149,7 +148,7 @@ async function roundTrips(
   for (const agent of agents) {
     await agent.call('listen', { port: peerPort }).catch((error: unknown) => {
       progress.note(
-        `${agent.host}: cannot listen on port ${peerPort} (${errorMessage(error)}). To measure the round trips to this host, name another port with --peer-port.`,
+        `${agent.host}: cannot listen on port ${peerPort} (${errorMessage(error)}). To measure peer RTT to this host, choose another port with --peer-port.`,
       );
     });
   }

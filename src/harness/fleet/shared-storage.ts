@@ -59,7 +59,7 @@ const MOST_TURN_MS = 4_000;
 /** A turn is long enough for this many syncs. */
 const SYNCS_PER_TURN = 12;
 
-const SEARCHING = 'searching for shared storage';
+const SEARCHING = 'checking for shared storage';
 
 function turnsOf(agents: readonly Agent[]): number {
   return ROUNDS * (agents.length + 1);
@@ -116,7 +116,7 @@ export async function findSharedStorage(
       rounds,
     );
   } catch (error) {
-    progress.note(`Shared storage was not looked for: ${errorMessage(error)}`);
+    progress.note(`Skipped the shared storage check: ${errorMessage(error)}`);
     return undefined;
   } finally {
     await Promise.all(agents.map((agent) => agent.call('endTurns', {}).catch(() => undefined)));

@@ -35,12 +35,12 @@ const SCRIPT = [
   'trap remove_own EXIT',
   'trap "exit 1" HUP INT TERM PIPE',
   'm=$(uname -sm)',
-  '[ "$m" = "$3" ] || fail "this host is $m, but the program is for $3: build it on such a machine and name it with --executable"',
+  '[ "$m" = "$3" ] || fail "this host is $m, but the executable was built for $3: build it on a matching host and pass it with --executable"',
   // A temporary folder may forbid programs.
   'for t in "${TMPDIR:-/tmp}" /var/tmp "$HOME"; do make_own "$t/$5" 2>/dev/null || continue; cp /bin/sh "$own/etcdmark" && "$own/etcdmark" -c : 2>/dev/null && break; remove_own; own=; done',
-  '[ -n "$own" ] || fail "no folder for the program: neither /tmp nor /var/tmp nor the home folder allows programs"',
-  'head -c "$1" | gzip -dc >"$own/etcdmark" || fail "the program did not arrive"',
-  '[ "$(sha256sum <"$own/etcdmark" | cut -c1-64)" = "$2" ] || fail "the program arrived damaged"',
+  '[ -n "$own" ] || fail "cannot install the agent: no permission or space to run it from /tmp, /var/tmp or the home directory"',
+  'head -c "$1" | gzip -dc >"$own/etcdmark" || fail "failed to copy the executable to the host"',
+  '[ "$(sha256sum <"$own/etcdmark" | cut -c1-64)" = "$2" ] || fail "the copied executable has the wrong checksum"',
   'echo "etcdmark-agent $4"',
   'TMPDIR="$t" "$own/etcdmark" fleet agent',
 ].join('; ');
@@ -63,11 +63,11 @@ export async function readProgram(path: string): Promise<Program> {
   try {
     bytes = await readFile(path);
   } catch (error) {
-    throw new OperationError(`cannot read the program for the hosts: ${errorMessage(error)}`);
+    throw new OperationError(`cannot read the executable for the hosts: ${errorMessage(error)}`);
   }
   const machine = bytes.subarray(0, 4).equals(ELF) ? MACHINES[bytes.readUInt16LE(18)] : undefined;
   if (machine === undefined)
-    throw new UsageError(`${path} is not a program for Linux: make one with npm run build:executable`);
+    throw new UsageError(`${path} is not a Linux executable: build one with npm run build:executable`);
   return {
     zipped: await promisify(gzip)(bytes, { level: 1 }),
     sha256: createHash('sha256').update(bytes).digest('hex'),
@@ -120,14 +120,14 @@ export async function startOverSsh(host: string, options: SshOptions): Promise<A
 /** What to do about the messages of ssh and sudo. */
 const HINTS: readonly (readonly [RegExp, (host: string) => string])[] = [
   [/Permission denied/, (host) => `load your key with ssh-add, or install it with: ssh-copy-id ${host}`],
-  [/Host key verification failed/, (host) => `connect once with: ssh ${host}`],
-  [/Could not resolve hostname/, () => 'check the name, or add it to ~/.ssh/config'],
-  [/sudo:.*(password|tty)/, () => 'allow sudo without a password there, or connect as root'],
-  [/Connection refused|timed out|No route to host/, (host) => `check that it runs and try: ssh ${host} true`],
+  [/Host key verification failed/, (host) => `accept the host key first: ssh ${host}`],
+  [/Could not resolve hostname/, () => 'check the hostname, or add it to ~/.ssh/config'],
+  [/sudo:.*(password|tty)/, () => 'enable passwordless sudo on the host, or connect as root'],
+  [/Connection refused|timed out|No route to host/, (host) => `check that the host is up, and try: ssh ${host} true`],
 ];
 
 function explained(host: string, stderr: string, exitCode: number | null): string {
-  if (exitCode !== null && exitCode < 0) return 'ssh is not installed here: install the OpenSSH client';
+  if (exitCode !== null && exitCode < 0) return 'ssh not found: install the OpenSSH client';
   const lines = stderr.split('\n').map((line) => line.trim());
   const own = lines.findLast((line) => line.startsWith('etcdmark: '));
   if (own !== undefined) return own.slice('etcdmark: '.length);
@@ -135,5 +135,5 @@ function explained(host: string, stderr: string, exitCode: number | null): strin
     const line = lines.findLast((one) => pattern.test(one));
     return line === undefined ? [] : [[line, text(host)] as const];
   })[0] ?? [lines.findLast((line) => line !== ''), `try: ssh ${host} true`];
-  return `${said === undefined ? 'the connection ended' : said.replace(/\.$/, '')}: ${hint}`;
+  return `${said === undefined ? 'connection closed' : said.replace(/\.$/, '')}: ${hint}`;
 }

@@ -62,13 +62,13 @@ export function fsyncHistogram(): FsyncHistogram {
     text() {
       const name = 'etcdmark_disk_fsync_duration_seconds';
       return [
-        `# HELP ${name} How long an fdatasync on the disk of etcd takes, measured once a second.`,
+        `# HELP ${name} Latency of fdatasync on the etcd disk, sampled once per second.`,
         `# TYPE ${name} histogram`,
         ...BOUNDS_S.map((bound, i) => `${name}_bucket{le="${bound}"} ${counts[i]}`),
         `${name}_bucket{le="+Inf"} ${count}`,
         `${name}_sum ${sumS}`,
         `${name}_count ${count}`,
-        '# HELP etcdmark_disk_stalls_total Syncs that took long enough to cost etcd its leader.',
+        '# HELP etcdmark_disk_stalls_total Total number of fsync calls slow enough to trigger a leader election.',
         '# TYPE etcdmark_disk_stalls_total counter',
         `etcdmark_disk_stalls_total ${stalls}`,
         '',

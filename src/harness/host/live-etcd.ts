@@ -58,7 +58,7 @@ export function findLiveEtcds(tree: Tree, path: string, deviceOf = deviceOnHost)
 function hiddenProcesses(tree: Tree): LiveEtcd[] {
   const { options = [] } = mountOf(mountsOf(tree, 'self'), '/proc') ?? {};
   const isHidden = options.some((one) => /^hidepid=(?!0|off)/.test(one)) && programOf(tree, 1) === undefined;
-  const evidence = '/proc hides the processes of other users (hidepid), so an etcd may run on this disk';
+  const evidence = '/proc hides the processes of other users (hidepid), so etcd may be running on this disk';
   return isHidden ? [{ evidence, needsRoot: true }] : [];
 }
 
@@ -83,7 +83,7 @@ function usesOf(tree: Tree, etcd: RunningEtcd, deviceOf: DeviceOf): { text: stri
     }));
   }
   return [dataDirectory, ...(walDirectory === undefined ? [] : [walDirectory])].map((directory) => ({
-    text: `etcd runs as process ${pid}${directory === undefined ? '' : ` with ${directory}`}`,
+    text: `etcd is running as process ${pid}${directory === undefined ? '' : ` with data in ${directory}`}`,
     storage:
       directory !== undefined && isAbsolute(directory)
         ? storageOfSetting(tree, pid, resolve(directory), deviceOf)
@@ -145,5 +145,5 @@ function membersOnPath(tree: Tree, path: string, deviceOf: DeviceOf): LiveEtcd[]
   const directory = hasWal ? path : member;
   return directory === undefined
     ? []
-    : [{ evidence: `${directory} contains the WAL of a member, which may be running` }];
+    : [{ evidence: `${directory} contains the WAL of an etcd member that may be running` }];
 }

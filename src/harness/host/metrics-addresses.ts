@@ -17,8 +17,8 @@ export type MetricsAddresses = readonly MetricsAddress[] | { readonly unreadable
 export function metricsAddresses(tree: Tree, live: LiveEtcd): MetricsAddresses {
   const { pid, dataDirectory, metricsUrls } = live;
   if (metricsUrls !== undefined) return metricsUrls.map((url) => ({ url }));
-  if (pid === undefined) return { unreadable: 'its process is not visible from here' };
-  if (isInOtherNetwork(tree, pid)) return { unreadable: 'it runs in another network namespace' };
+  if (pid === undefined) return { unreadable: 'the etcd process is not visible' };
+  if (isInOtherNetwork(tree, pid)) return { unreadable: 'etcd runs in another network namespace' };
   const settings = settingsOf(tree, { pid, dataDirectory });
   const urls = listenedUrls(tree, pid, settings);
   if ('unreadable' in urls) return urls;
@@ -43,13 +43,13 @@ function listenedUrls(tree: Tree, pid: number, settings: EtcdSettings): string[]
   const links = descriptorsOf(tree, pid).map(({ link }) => link);
   if (links.length > 0) {
     const urls = only(ownUrls(settings).metricsUrls, ({ socket }) => links.includes(socket));
-    return urls.length > 0 ? urls : { unreadable: 'it listens on none of the TCP addresses in its settings' };
+    return urls.length > 0 ? urls : { unreadable: 'etcd is not listening on any of its configured TCP addresses' };
   }
-  if (!tree.text(`/proc/${pid}/cmdline`)) return { unreadable: 'its process has ended' };
+  if (!tree.text(`/proc/${pid}/cmdline`)) return { unreadable: 'the etcd process has exited' };
   // etcd does not start unless it gets every address that it is told, so a listener of its user there is its own. The default does
   // not count: the environment, which cannot be read either, may replace it.
   const told = ownUrls(new Map([['listen-client-urls', ''], ...settings])).metricsUrls;
   const uid = numberAfter('Uid', tree.text(`/proc/${pid}/status`));
   const urls = only(told, (listener) => listener.uid === uid);
-  return urls.length > 0 ? urls : { unreadable: 'it takes root to see where it listens' };
+  return urls.length > 0 ? urls : { unreadable: 'finding the etcd listen address requires root' };
 }

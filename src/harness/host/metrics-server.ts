@@ -18,7 +18,7 @@ export async function serveMetrics(
   const server = createServer((request, response) => {
     const isMetrics = request.method === 'GET' && request.url?.split('?')[0] === '/metrics';
     response.writeHead(isMetrics ? 200 : 404, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' });
-    response.end(isMetrics ? scrape() : 'The metrics are at /metrics\n');
+    response.end(isMetrics ? scrape() : 'Metrics are served at /metrics\n');
   });
   server.maxConnections = MAX_CONNECTIONS;
   await once(server.listen({ ...address, ipv6Only: address.host !== undefined }), 'listening');

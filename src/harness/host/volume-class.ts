@@ -27,17 +27,17 @@ const model = (pattern: RegExp) => (disk: DiskProperties) => pattern.test(`${dis
 const EBS: VolumeClass = {
   name: 'aws-ebs',
   storage: 'network',
-  note: 'it may be gp2, gp3, io1 or io2; gp2 and small instances have burst credits',
+  note: 'may be gp2, gp3, io1 or io2; gp2 volumes and small instances have burst credits',
 };
 const AZURE: VolumeClass = {
   name: 'azure-disk',
   storage: 'network',
-  note: 'the disk type is unknown; small Premium and Standard SSD disks have burst credits',
+  note: 'disk type unknown; small Premium and Standard SSD disks have burst credits',
 };
 const GCP: VolumeClass = {
   name: 'gcp-pd',
   storage: 'network',
-  note: 'it may be a Persistent Disk or a Hyperdisk',
+  note: 'may be a Persistent Disk or a Hyperdisk',
 };
 
 /** The first matching rule applies. */
@@ -61,11 +61,11 @@ const RULES: readonly Rule[] = [
   { matches: model(/^DO\s+Volume/), class: { name: 'digitalocean-volume', storage: 'network' } },
   {
     matches: model(/VMware/),
-    class: { name: 'vmware-disk', storage: 'virtual', note: 'its datastore is unknown' },
+    class: { name: 'vmware-disk', storage: 'virtual', note: 'datastore unknown' },
   },
   {
     matches: model(/QEMU/),
-    class: { name: 'qemu-disk', storage: 'virtual', note: 'the storage and cache mode of the host are unknown' },
+    class: { name: 'qemu-disk', storage: 'virtual', note: 'host storage and cache mode unknown' },
   },
   { matches: (disk) => disk.transport === 'rbd', class: { name: 'ceph-rbd', storage: 'network' } },
   { matches: (disk) => disk.transport === 'drbd', class: { name: 'drbd', storage: 'network' } },
@@ -80,7 +80,7 @@ const RULES: readonly Rule[] = [
   },
   {
     matches: (disk) => disk.transport === 'virtio' || disk.transport === 'xen',
-    class: { name: 'virtual-disk', storage: 'virtual', note: 'the storage and cache mode of the host are unknown' },
+    class: { name: 'virtual-disk', storage: 'virtual', note: 'host storage and cache mode unknown' },
   },
   { matches: (disk) => disk.transport === 'mmc', class: { name: 'sd-card', storage: 'local' } },
   { matches: (disk) => disk.transport === 'nvme', class: { name: 'nvme', storage: 'local' } },
@@ -103,7 +103,7 @@ export function classOfFilesystem(filesystem: string): VolumeClass | undefined {
     return { name: filesystem, storage: filesystem === '9p' || filesystem === 'virtiofs' ? 'virtual' : 'network' };
   }
   if (filesystem === 'zfs') {
-    return { name: 'zfs', storage: 'layered', note: 'the devices of the pool are unknown' };
+    return { name: 'zfs', storage: 'layered', note: 'pool devices unknown' };
   }
   return undefined;
 }

@@ -55,7 +55,7 @@ function volumeClass(
   if (byFilesystem !== undefined) return byFilesystem;
   const loop = device === undefined ? undefined : layersOf(device).find((layer) => layer.kind === 'loop');
   if (loop !== undefined)
-    return { name: 'loop', storage: 'layered', note: loop.label ?? 'a file of another filesystem' };
+    return { name: 'loop', storage: 'layered', note: loop.label ?? 'a file on another filesystem' };
   const identity = hostIdentity(tree);
   const classes = disks.map((disk) => classOfDisk(disk, identity));
   const [first] = classes;

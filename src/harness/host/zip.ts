@@ -46,5 +46,5 @@ async function* checkedChunks(zip: ZipFile, entry: Entry): AsyncGenerator<Buffer
     checksum = crc32(chunk, checksum);
     yield chunk;
   }
-  if (checksum !== entry.crc32) throw new Error('its checksum does not match');
+  if (checksum !== entry.crc32) throw new Error('CRC mismatch');
 }

@@ -14,14 +14,12 @@ const isGone = (name: string): string =>
 const stopPod = (name: string): string =>
   `mv ${manifest(name)} ${stopped(name)} && sleep 20 && ${patiently(isGone(name))}`;
 const startPod = (name: string): string => `mv ${stopped(name)} ${manifest(name)}`;
-const JOIN = step(
-  `Join each new control-plane node, one at a time. A former member needs a reset first: ${KUBEADM_JOIN_PAGE}`,
-);
+const JOIN = step(`Join the new control-plane nodes one at a time. Reset former members first: ${KUBEADM_JOIN_PAGE}`);
 
 export const KUBEADM: Readonly<Record<string, Writer>> = {
   'replace-member': (cluster, details) => {
     const leaving = leavingMembers(cluster, details);
-    if (leaving.length === 0) return { about: [], steps: [step('A learner is joining: look at its log')] };
+    if (leaving.length === 0) return { about: [], steps: [step('A learner is already joining: check its log')] };
     return { about: [`Replaces ${namesOf(leaving)}.`], steps: [...removals(leaving, cluster), JOIN] };
   },
   'lost-quorum': (cluster, details) => {
@@ -29,16 +27,16 @@ export const KUBEADM: Readonly<Record<string, Writer>> = {
     const force = String.raw`sed 's/^\( *\)- etcd$/&\n\1- --force-new-cluster/' ${stopped('etcd')} > ${manifest('etcd')}`;
     const copy = copyOfData(survivor, cluster, details.token);
     const steps = [
-      step(`On the machines of ${namesOf(others)}, if they still run: stop etcd`, stopPod('etcd')),
+      step(`On ${namesOf(others)}, if still running: stop etcd`, stopPod('etcd')),
       {
-        title: `On the machine of ${survivor.name}: stop etcd, keep a copy of its data, and start it once with --force-new-cluster`,
+        title: `On ${survivor.name}: stop etcd, back up the data directory, and start etcd once with --force-new-cluster`,
         note: guessNote(asNew(survivor), cluster).join(' '),
         lines: [stopPod('etcd'), `test ! -e ${manifest('etcd')} && ${isGone('etcd')} && ${copy} && ${force}`],
       },
       preparation(cluster),
       write([survivor]),
       step(
-        `On the machine of ${survivor.name}: take the flag away again`,
+        `On ${survivor.name}: remove --force-new-cluster`,
         `sed -i /--force-new-cluster/d ${stopped('etcd')} && ${startPod('etcd')}`,
       ),
       JOIN,

@@ -33,7 +33,7 @@ export function leavingMembers(cluster: ClusterState, { member: name }: Details)
   const { members } = cluster;
   const { answering, silent, hasMajority } = votersOf(cluster);
   if (!hasMajority)
-    throw new OperationError(`${silence(silent)}, so there is no majority: see etcdmark runbook lost-quorum`);
+    throw new OperationError(`${silence(silent)}, so the cluster has no quorum: see etcdmark runbook lost-quorum`);
   const waiting = waitingIn(cluster);
   const lost = members.filter((one) => one.status === undefined && !waiting.includes(one));
   const leaving =
@@ -43,17 +43,17 @@ export function leavingMembers(cluster: ClusterState, { member: name }: Details)
   if (leaving.length === 0 && !waiting.some((one) => name === undefined || ['', name].includes(one.name))) {
     throw new UsageError(
       name === undefined
-        ? `all members answer: name the one to replace with --member (${namesOf(members)})`
-        : `--member ${name} is not in the cluster: use ${namesOf(members)}`,
+        ? `all members are reachable: choose the member to replace with --member (${namesOf(members)})`
+        : `--member ${name} is not in the cluster: use one of ${namesOf(members)}`,
     );
   }
   if (answering.every((one) => leaving.includes(one)))
-    throw new UsageError('the only member cannot be replaced: see etcdmark runbook restore');
+    throw new UsageError('cannot replace the only member: see etcdmark runbook restore');
   // etcd adds no member while another is unreachable.
   const others = lost.filter((one) => !leaving.includes(one));
   if (others.length > 0) {
     throw new OperationError(
-      `${silence(others)}: repair or replace ${others.length === 1 ? 'it' : 'them'} first. Without --member, this runbook replaces ${namesOf(lost)}`,
+      `${silence(others)}: repair or replace ${others.length === 1 ? 'it' : 'them'} first. Omit --member to replace ${namesOf(lost)}`,
     );
   }
   assertNotCorrupt(cluster, leaving);
@@ -97,15 +97,15 @@ export function replaceMember(cluster: ClusterState, details: Details): Procedur
   const joining = [...details.add, ...open.slice(0, Math.max(0, places.length - details.add.length))];
   const joiners = joining.map(({ name, peerUrl }) => `${name} at ${peerUrl}`).join(', ');
   const leavers = leaving.map(
-    (one) => `${namesOf([one])} (${one.status === undefined ? 'does not answer' : 'still answers'})`,
+    (one) => `${namesOf([one])} (${one.status === undefined ? 'unreachable' : 'still running'})`,
   );
   return {
     about: [
       leaving.length === 0
-        ? `Goes on with the learner that waits: ${joiners}.`
-        : `Replaces ${leavers.join(', ')} by ${joiners}.`,
-      'Old members leave before new ones join, so that a majority is always reached. No data is lost.',
-      ...(hasAlarm(cluster, 'CORRUPT') ? ['The CORRUPT alarm is cleared when the damaged member has left.'] : []),
+        ? `Resumes adding the pending learner: ${joiners}.`
+        : `Replaces ${leavers.join(', ')} with ${joiners}.`,
+      'Old members are removed before new members join, which preserves quorum. No data is lost.',
+      ...(hasAlarm(cluster, 'CORRUPT') ? ['The CORRUPT alarm is disarmed after the corrupt member is removed.'] : []),
     ],
     steps: [...removals(leaving, cluster), ...additions(joining, staying, cluster)],
   };
@@ -119,16 +119,17 @@ export function grow(cluster: ClusterState, { add, to }: Details): Procedure {
   );
   const [from, target] = (/^(\d)-to-(\d)$/.exec(to ?? '') ?? []).slice(1).map(Number);
   if (from === undefined || target === undefined || from + add.length - left.length !== now || target <= from) {
-    throw new UsageError(`the cluster has ${now} members: write, for example, grow ${now}-to-${now + 2}`);
+    throw new UsageError(`the cluster has ${now} members: use a size such as grow ${now}-to-${now + 2}`);
   }
   if (add.length !== target - from) {
     throw new UsageError(
-      `grow ${to} needs ${target - from} new members: --add etcd-${from + 1}=https://10.0.0.${from + 1}:2380 and so on`,
+      `grow ${to} requires ${target - from} new members: pass one --add for each, such as --add etcd-${from + 1}=https://10.0.0.${from + 1}:2380`,
     );
   }
   return {
     about: [
-      `From ${from} to ${target} members, which tolerate the loss of ${Math.floor((target - 1) / 2)}. Writes then wait for ${Math.floor(target / 2) + 1} disks instead of ${Math.floor(from / 2) + 1}.`,
+      `Grows the cluster from ${from} to ${target} members (failure tolerance: ${Math.floor((target - 1) / 2)}).`,
+      `Each write will wait for ${Math.floor(target / 2) + 1} disks (currently ${Math.floor(from / 2) + 1}).`,
     ],
     steps: [preparation(cluster), look(voters), ...additions(left, cluster.members, cluster)],
   };
@@ -146,27 +147,27 @@ function additions(joining: readonly NewMember[], present: readonly ClusterMembe
   const stranger = others.find(({ name }) => name === '');
   if (stranger !== undefined) {
     throw new UsageError(
-      `a learner waits for its start: go on with --add NAME=${stranger.peerUrls[0]}, or replace it: etcdmark runbook replace-member --member ${stranger.id}`,
+      `a learner was added but has not started: resume with --add NAME=${stranger.peerUrls[0]}, or replace it with etcdmark runbook replace-member --member ${stranger.id}`,
     );
   }
   const known = others.flatMap(({ name, peerUrls }) => peerUrls.map((peerUrl) => ({ name, peerUrl })));
   const steps = ordered.flatMap((member, i): Step[] => {
     const before = [...known, ...ordered.slice(0, i)];
     if (before.some(({ name, peerUrl }) => name === member.name || peerUrl === member.peerUrl)) {
-      throw new UsageError(`--add ${member.name}=${member.peerUrl}: another member has this name or address`);
+      throw new UsageError(`--add ${member.name}=${member.peerUrl}: another member already has this name or address`);
     }
     const initial = [...before, member].map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
     const { dataDirectory, walDirectory } = directoriesOf(member, cluster);
     const id = `$(${ctl(at, 'member list')} | grep -F ${shellWord(`, ${member.peerUrl}, `)} | cut -d, -f1)`;
     const add: Step = {
-      title: `Add ${member.name} to the list of members`,
+      title: `Add ${member.name} as a learner`,
       lines: [
         patiently(ctl(at, `member add ${shellWord(member.name)} --peer-urls=${shellWord(member.peerUrl)} --learner`)),
       ],
       action: { kind: 'add', member },
     };
     const start: Step = {
-      title: `On the machine of ${member.name}: start it. If it has old data, move that away first`,
+      title: `On ${member.name}: move any old data out of the way, then start etcd`,
       note: startNotes(member, cluster).join(' '),
       // On the wrong machine this does nothing, because a member's data is there.
       lines: [
@@ -178,8 +179,8 @@ function additions(joining: readonly NewMember[], present: readonly ClusterMembe
       isByHand: true,
     };
     const promote: Step = {
-      title: `Let ${member.name} vote`,
-      note: 'If it is still not in sync at the end, run this line again.',
+      title: `Promote ${member.name} to a voting member`,
+      note: 'If the learner is still not in sync when the retries end, run this command again.',
       lines: [patiently(ctl(at, `member promote ${id}`))],
       action: { kind: 'promote', member },
     };

@@ -30,13 +30,13 @@ export function survivorOf(cluster: ClusterState, { member: name }: Details): Su
   const voters = [...answering.sort((a, b) => b.status!.appliedIndex - a.status!.appliedIndex), ...silent];
   if (hasMajority) {
     throw new UsageError(
-      `${answering.length} of ${voters.length} members answer, which is a majority: see etcdmark runbook replace-member`,
+      `the cluster still has quorum (${answering.length} of ${voters.length} members are reachable): see etcdmark runbook replace-member`,
     );
   }
   const survivor = name === undefined ? answering[0] : voters.find((one) => one.name === name || one.id === name);
   if (survivor === undefined) {
     throw new OperationError(
-      `${name === undefined ? 'no member answers' : `${name} is no voter`}: name one that still has its data with --member (${namesOf(voters)}), or see etcdmark runbook restore`,
+      `${name === undefined ? 'no member is reachable' : `${name} is not a voting member`}: use --member to choose a member that still has its data (${namesOf(voters)}), or see etcdmark runbook restore`,
     );
   }
   const revision = survivor.status === undefined ? 'an unknown revision' : `revision ${survivor.status.revision}`;
@@ -44,8 +44,8 @@ export function survivorOf(cluster: ClusterState, { member: name }: Details): Su
     survivor,
     others: cluster.members.filter((one) => one !== survivor),
     about: [
-      `Returns to ${revision}, the last that ${survivor.name} has. Writes that only the lost members had are gone.`,
-      `Only if these are lost for good: ${namesOf(silent.filter((one) => one !== survivor))}. If enough of them can still start, start them instead.`,
+      `Recovers to ${revision}, the latest on ${survivor.name}. Writes that reached only the lost members are discarded.`,
+      `Continue only if these members are permanently lost: ${namesOf(silent.filter((one) => one !== survivor))}. If you can restart enough of them to regain quorum, do that instead.`,
     ],
   };
 }
@@ -71,24 +71,24 @@ export function lostQuorum(cluster: ClusterState, details: Details): Procedure {
     about,
     steps: [
       ...running.map(({ name }) => ({
-        title: `On the machine of ${name}, which still answers: stop etcd. It joins again later, without its data`,
+        title: `On ${name}, which is still running: stop etcd. This member rejoins later with an empty data directory`,
         lines: [],
       })),
       {
-        title: `On the machine of ${survivor.name}: stop etcd, and keep a copy of its data`,
+        title: `On ${survivor.name}: stop etcd and back up the data directory`,
         lines: [copyOfData(survivor, cluster, details.token)],
       },
       {
-        title: `Start ${survivor.name} once with its usual flags and --force-new-cluster, or with this line. When it serves requests, stop it and start it as usual`,
+        title: `Start ${survivor.name} once with its usual flags plus --force-new-cluster, or use this command. Once it serves requests, restart it without that flag`,
         note: [
-          'With --config-file, flags are ignored: put force-new-cluster: true there for this one start.',
+          'With --config-file, etcd ignores flags: set force-new-cluster: true in the file for this start only.',
           ...startNotes(own, cluster),
         ].join(' '),
         lines: [`${hasData} && ${startLine(own, cluster, ['--force-new-cluster'])}`],
       },
       preparation(cluster),
       write([survivor]),
-      { title: `Add the others again: etcdmark runbook grow 1-to-${voters.length + 1} ${adds}`, lines: [] },
+      { title: `Add the other members back: etcdmark runbook grow 1-to-${voters.length + 1} ${adds}`, lines: [] },
     ],
   };
 }
@@ -98,10 +98,10 @@ export function aboutBackup(cluster: ClusterState, { path, revision, lacksChecks
   const now = revisionOf(cluster);
   // The jump of an earlier restore is no change.
   const count = now - revision < REVISION_BUMP ? formatCount(now - revision) : 'all';
-  const lost = now > revision ? ` The cluster is at ${now}: ${count} later changes are lost.` : '';
+  const lost = now > revision ? ` The cluster is at revision ${now}, so ${count} later changes will be lost.` : '';
   return [
-    `Returns to revision ${revision}, the last in ${path}.${lost}`,
-    ...(lacksChecksum ? ['The file has no checksum, so a damaged value would go unnoticed.'] : []),
+    `Recovers to revision ${revision}, the latest in ${path}.${lost}`,
+    ...(lacksChecksum ? ['The backup has no checksum, so corrupt values cannot be detected.'] : []),
     `Check the backup first: etcdmark backup check ${shellWord(path)}${lacksChecksum ? ' --skip-hash-check' : ''}`,
   ];
 }
@@ -112,7 +112,7 @@ const REVISION_BUMP = 1_000_000_000;
 /** The folder will be renamed. With a wrong --wal-dir that would move other data, and with a link the WAL would leave its disk. */
 function onlyWalIn(folder: string): string {
   const isOther = String.raw`test -L ${folder} || mountpoint -q ${folder} || ls -A ${folder} | grep -qvE '\.(wal|tmp|broken)$'`;
-  return `if ${isOther}; then echo ${folder} 'is a link or a mount point, or holds more than a WAL: check --wal-dir'; false; fi`;
+  return `if ${isOther}; then echo ${folder} 'is a link or a mount point, or contains files other than the WAL: check --wal-dir'; false; fi`;
 }
 
 /** `service` has the lines that stop and start the programs of one machine, if they are known. */
@@ -121,16 +121,16 @@ export function restore(
   { snapshot, token }: Details,
   service?: Readonly<Record<'stop' | 'start', readonly string[]>>,
 ): Procedure {
-  if (snapshot === undefined) throw new UsageError('restore needs the backup: add --snapshot FILE');
+  if (snapshot === undefined) throw new UsageError('restore requires a backup: add --snapshot FILE');
   const { path, revision, isPacked, lacksChecksum } = snapshot;
-  if (isPacked) throw new UsageError(`--snapshot ${path} is compressed: unpack it first, with gunzip or unzip`);
+  if (isPacked) throw new UsageError(`--snapshot ${path} is compressed: decompress it first with gunzip or unzip`);
   const now = revisionOf(cluster);
   // etcdutl adds it to the revision of the backup.
   const bump = REVISION_BUMP + Math.max(0, now - revision);
   const jump =
     now > 0
-      ? 'The revision jumps ahead, so that clients drop their caches.'
-      : `The present revision is unknown. If clients have seen ${revision + bump} or more, as after an earlier restore, raise --bump-revision equally on all members, or their caches stay stale.`;
+      ? 'The restore bumps the revision so that clients invalidate their caches.'
+      : `The current revision is unknown. If clients have seen revision ${revision + bump} or higher (for example, after an earlier restore), raise --bump-revision to the same value on all members. Otherwise, client caches will be stale.`;
   const members = cluster.members.filter(({ name, isLearner }) => name !== '' && !isLearner);
   // etcdutl came with 3.5.
   const isOld = /^3\.[0-4]\./.test(cluster.version ?? '');
@@ -168,9 +168,9 @@ export function restore(
       `rmdir ${inside(token)}`,
     ];
     return {
-      title: `On the machine of ${own.name}, with a copy of the backup there`,
+      title: `On ${own.name}: copy the backup to this host, then restore it`,
       note: guessNote(own, cluster)
-        .map((note) => `${note} If no member is there, nothing is changed.`)
+        .map((note) => `${note} If the directory contains no member data, this command changes nothing.`)
         .join(' '),
       // One command, so that the old data stays in place if the backup is refused.
       lines: [commands.join(' &&\n  ')],
@@ -180,13 +180,13 @@ export function restore(
     about: [
       ...aboutBackup(cluster, snapshot),
       isOld
-        ? 'With etcd 3.4 the revision goes back, so clients keep stale caches: restart all of them afterwards, also kubelets and controllers.'
-        : `${jump} If etcdutl is missing or lacks --bump-revision, take it from the latest patch release of your etcd.`,
+        ? 'etcd 3.4 cannot bump the revision, so client caches will be stale. Restart all clients afterward, including kubelets and controllers.'
+        : `${jump} If etcdutl is missing or lacks --bump-revision, get it from the latest patch release of your etcd version.`,
     ],
     steps: [
-      { title: 'On every machine: stop kube-apiserver and etcd', lines: service?.stop ?? [] },
+      { title: 'On every host: stop kube-apiserver and etcd', lines: service?.stop ?? [] },
       ...members.map(restoreOne),
-      { title: 'On every machine: start etcd, and then kube-apiserver', lines: service?.start ?? [] },
+      { title: 'On every host: start etcd, then kube-apiserver', lines: service?.start ?? [] },
       preparation(cluster),
       { title: 'Check that all members are healthy', lines: [patiently(ctl(endpointsOf(members), 'endpoint health'))] },
     ],

@@ -20,16 +20,16 @@ export function renewCertificates(cluster: ClusterState): Procedure {
     cluster.sharedFlags.find((one) => one.startsWith('--cert-file='))?.replace('--cert-file=', '') ??
     cluster.access.cert;
   if (cert === undefined)
-    throw new UsageError('the cluster uses no certificates that are known here: add --cert, --key and --cacert');
+    throw new UsageError('no certificates found for this cluster: add --cert, --key and --cacert');
   const show = `openssl x509 -in ${shellWord(cert)} -noout -enddate -ext subjectAltName`;
   return {
     about: [
-      'Sign new certificates with your CA for the same names, and write them to the same files. etcd reads them at the next connection, without a restart.',
+      'Issue new certificates for the same names from your CA, and overwrite the existing files. etcd loads them on the next connection; no restart is needed.',
     ],
     steps: [
       preparation(cluster),
       ...leaderLast(cluster.members).map(({ name, endpoint }) => ({
-        title: `On the machine of ${name}. Go on only if it is healthy again`,
+        title: `On ${name}: replace the certificates. Continue only when the member is healthy`,
         lines: [show, patiently(ctl(endpoint, 'endpoint health'))],
       })),
     ],
@@ -42,25 +42,27 @@ export function upgrade(cluster: ClusterState, { to }: Details): Procedure {
   const [major = 3, minor = 0] = version.split('.').map(Number);
   const [toMajor, toMinor] = (to ?? `${major}.${minor + 1}`).split('.').map(Number);
   if (toMajor === undefined || toMinor === undefined || Number.isNaN(toMajor + toMinor))
-    throw new UsageError(`--to ${to} is not a version: write, for example, ${major}.${minor + 1}`);
+    throw new UsageError(`--to ${to} is not a version: use a value such as ${major}.${minor + 1}`);
   if (toMajor !== major || toMinor > minor + 1 || toMinor < minor) {
     throw new UsageError(
-      `etcd ${version} can only be upgraded to ${major}.${minor + 1} next: upgrade one minor version at a time`,
+      `the next upgrade for etcd ${version} is ${major}.${minor + 1}: upgrade one minor version at a time`,
     );
   }
   const target = to ?? `${major}.${minor + 1}`;
   if (members.every(({ status }) => status!.version === target))
-    throw new UsageError(`all members run etcd ${target} already`);
+    throw new UsageError(`all members already run etcd ${target}`);
   const leader = members.find(({ status }) => status?.isLeader);
   const successor = members.find((member) => member !== leader);
   return {
     about: [
-      `From ${version} to ${target}, one member at a time and the leader last.`,
+      `Upgrades etcd from ${version} to ${target}, one member at a time, with the leader last.`,
       members.length < 3
-        ? 'Plan an outage: with fewer than three members, the cluster serves no requests while one is stopped.'
-        : 'The cluster serves requests all the time.',
+        ? 'Plan for an outage: with fewer than three members, the cluster is unavailable while a member is stopped.'
+        : 'The cluster stays available during the upgrade.',
       ...(minor === 5 && toMinor === 6
-        ? ['Upgrade to the newest 3.5 first: older ones can leave a member in a state that 3.6 refuses.']
+        ? [
+            'Upgrade to the latest 3.5 patch release first: older releases can leave a member in a state that 3.6 rejects.',
+          ]
         : []),
       ...(minor === 6 && toMinor === 7 ? conditionsOf37(version, cluster) : []),
     ],
@@ -79,7 +81,7 @@ export function upgrade(cluster: ClusterState, { to }: Details): Procedure {
       ...leaderLast(members).flatMap((member): Step[] => [
         ...moveLeader(member, successor),
         {
-          title: `On the machine of ${member.name}: stop it, replace its program by etcd ${target}, start it, and go on only if it is healthy`,
+          title: `On ${member.name}: stop etcd, install etcd ${target}, and start it. Continue only when the member is healthy`,
           lines: [patiently(ctl(member.endpoint, 'endpoint health'))],
         },
       ]),
@@ -98,11 +100,11 @@ const OLDEST_BEFORE_3_7 = '3.6.11';
 function conditionsOf37(version: string, { experimentalFlags = [] }: ClusterState): string[] {
   if (byVersion(version, OLDEST_BEFORE_3_7) < 0) {
     throw new UsageError(
-      `3.7 needs ${OLDEST_BEFORE_3_7} or later on all members, but one runs ${version}: first upgrade with --to ${OLDEST_BEFORE_3_7} or a later 3.6`,
+      `3.7 requires ${OLDEST_BEFORE_3_7} or later on all members, but a member runs ${version}: first upgrade with --to ${OLDEST_BEFORE_3_7} or a later 3.6`,
     );
   }
   return [
-    'etcd 3.7 does not start with any --experimental-* flag. First replace them on every member: etcd --help of 3.6 names the new flag or feature gate of each.',
-    ...(experimentalFlags.length === 0 ? [] : [`Found on this machine: ${experimentalFlags.join(', ')}.`]),
+    'etcd 3.7 does not start with --experimental-* flags. Replace them on every member first; etcd --help in 3.6 lists the new flag or feature gate for each.',
+    ...(experimentalFlags.length === 0 ? [] : [`Found on this host: ${experimentalFlags.join(', ')}.`]),
   ];
 }

@@ -47,10 +47,10 @@ export async function runSteps({ steps }: Runbook, options: RunOptions): Promise
       } catch (error) {
         // Whether a person has done the step before is unknown. The first step prepares the shell.
         const left = steps.slice(steps[i - 1]?.isByHand === true ? i - 1 : Math.max(1, i));
-        onLine(`These steps remain:\n\n${stepsText([steps[0]!, ...left])}\n`);
+        onLine(`Remaining steps:\n\n${stepsText([steps[0]!, ...left])}\n`);
         const why = signal.aborted ? 'interrupted' : errorMessage(error);
         throw new OperationError(
-          `stopped at "${step.title}" (step ${i + 1} of ${steps.length}): ${why}. The steps before it are done. ${await runner.state(left)}`,
+          `stopped at "${step.title}" (step ${i + 1} of ${steps.length}): ${why}. All earlier steps completed. ${await runner.state(left)}`,
           { cause: signal.aborted ? signal.reason : error },
         );
       }
@@ -96,11 +96,11 @@ class Runner {
       this.#control.memberList({ linearizable: false }, briefly),
       this.#control.status({}, briefly),
     ]).catch(() => undefined);
-    if (answers === undefined) return 'The state of the cluster is unknown: see etcdmark diagnose';
+    if (answers === undefined) return 'The cluster state is unknown: run etcdmark diagnose';
     const [{ members }, { errors }] = answers;
     const voters = members.filter(({ isLearner }) => !isLearner);
     const facts = [
-      `${countOf(voters.length, 'voter')} (${voters
+      `${countOf(voters.length, 'voting member')} (${voters
         .map(({ name }) => name)
         .sort()
         .join(', ')})`,
@@ -118,13 +118,13 @@ class Runner {
     const state = `The cluster now has ${facts.join(' and ')}`;
     // The same command would replace the member once more.
     if (adds.length === 0 && left.every(({ action }) => [undefined, 'promote', 'write'].includes(action?.kind))) {
-      return `${state}. Only the check that a write works is left`;
+      return `${state}. Only the final write check remains`;
     }
     const command =
       adds.length === 0 || mustRemove
         ? `the same command again${adds.length === 0 ? '' : `, with${adds.join('')}`}`
         : `etcdmark runbook grow ${voters.length}-to-${voters.length + adds.length}${adds.join('')} --run, with the same endpoints`;
-    return `${state}. To go on, run ${command}`;
+    return `${state}. To resume, run ${command}`;
   }
 
   async step({ title, note, lines, action, isByHand }: Step): Promise<void> {
@@ -133,7 +133,7 @@ class Runner {
       this.#options.onLine(`✓ ${title}${result === '' ? '' : `: ${result}`}`);
     } else if (isByHand === true) {
       this.#options.onLine(
-        `${title}. ${note ? `${note} ` : ''}etcdmark waits for it:\n${lines.map((line) => `  ${line}`).join('\n')}`,
+        `${title}. ${note ? `${note} ` : ''}etcdmark is waiting for you to run:\n${lines.map((line) => `  ${line}`).join('\n')}`,
       );
     }
   }
@@ -159,7 +159,7 @@ class Runner {
         const value = Buffer.from('works');
         await control.put({ key: CHECK_KEY, value });
         const { kvs } = await control.range({ key: CHECK_KEY });
-        if (kvs[0] === undefined || !value.equals(kvs[0].value)) throw new Error('the written value cannot be read');
+        if (kvs[0] === undefined || !value.equals(kvs[0].value)) throw new Error('could not read back the test key');
         await control.deleteRange({ key: CHECK_KEY });
         return '';
       }
@@ -194,13 +194,13 @@ class Runner {
   async #healthy(): Promise<string> {
     await this.#until(RECOVERY_MS, () => this.#problem());
     const count = this.#members.length;
-    return count === 1 ? 'it is healthy' : `${count} members are healthy`;
+    return count === 1 ? '1 member is healthy' : `${count} members are healthy`;
   }
 
   async #problem(): Promise<string | undefined> {
     const statuses = await this.#statuses();
     const silent = this.#members.find((_, i) => statuses[i] === undefined);
-    if (silent !== undefined) return `${silent.name} does not answer`;
+    if (silent !== undefined) return `${silent.name} is unreachable`;
     const known = statuses.flatMap((status) => status ?? []);
     if (known.filter(({ isLeader }) => isLeader).length !== 1) return 'the members do not agree on a leader';
     if (known.some(({ alarms }) => alarms.includes('CORRUPT'))) return 'a member raised a CORRUPT alarm';
@@ -217,8 +217,8 @@ class Runner {
     const tookMs = clock.nowMs() - startMs;
     await this.#healthy();
     const after = await statusAt(this.#control, endpoint);
-    if (before === undefined || after === undefined) throw new Error(`${name} does not answer`);
-    return `${formatBytes(before.databaseBytes)} became ${formatBytes(after.databaseBytes)} in ${formatMs(tookMs)}`;
+    if (before === undefined || after === undefined) throw new Error(`${name} is unreachable`);
+    return `${formatBytes(before.databaseBytes)} before, ${formatBytes(after.databaseBytes)} after, took ${formatMs(tookMs)}`;
   }
 
   async #disarm(): Promise<string> {
@@ -230,8 +230,8 @@ class Runner {
       }
     }
     const left = (await this.#control.alarm({})).alarms;
-    if (left.length > 0) throw new Error('an alarm is raised again: the database is still too large for its quota');
-    return alarms.length === 0 ? 'there was none' : '';
+    if (left.length > 0) throw new Error('an alarm was raised again: the database still exceeds its quota');
+    return alarms.length === 0 ? 'no alarm was active' : '';
   }
 
   /** etcd refuses until the member runs and has copied nearly all entries. */
@@ -241,7 +241,7 @@ class Runner {
     await this.#until(JOIN_MS, async () => {
       const { members } = await this.#control.memberList({ linearizable: false });
       const member = members.find(({ peerUrls }) => peerUrls.includes(peerUrl));
-      if (member === undefined) throw new Error(`${name} is no longer in the list of members`);
+      if (member === undefined) throw new Error(`${name} is no longer in the member list`);
       const [endpoint] = member.clientUrls;
       if (endpoint === undefined) return late;
       if (member.isLearner && (await refusalOf(this.#control.memberPromote({ id: member.id }), NO_LEADER_YET)))

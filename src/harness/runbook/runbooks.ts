@@ -19,11 +19,11 @@ interface RunbookKind {
 }
 
 export const RUNBOOKS: Readonly<Record<string, RunbookKind>> = {
-  'recover-space': { summary: 'Free a full database and allow writes again', canRun: true, write: recoverSpace },
-  defragment: { summary: 'Give unused space of the database back to the disk', canRun: true, write: defragment },
-  'replace-member': { summary: 'Replace a member that is lost', canRun: true, write: replaceMember },
-  grow: { summary: 'Add members: grow 3-to-5', canRun: true, write: grow },
-  'lost-quorum': { summary: 'Start again from one member, if most are lost', canRun: false, write: lostQuorum },
+  'recover-space': { summary: 'Free database space and clear a NOSPACE alarm', canRun: true, write: recoverSpace },
+  defragment: { summary: 'Reclaim unused space in the database file', canRun: true, write: defragment },
+  'replace-member': { summary: 'Replace a failed member', canRun: true, write: replaceMember },
+  grow: { summary: 'Add members, for example grow 3-to-5', canRun: true, write: grow },
+  'lost-quorum': { summary: 'Recover from a single member after quorum loss', canRun: false, write: lostQuorum },
   restore: { summary: 'Restore all members from a backup', canRun: false, write: restore },
   'renew-certificates': { summary: 'Renew the certificates of all members', canRun: false, write: renewCertificates },
   upgrade: { summary: 'Upgrade all members, one at a time', canRun: false, write: upgrade },
@@ -46,7 +46,7 @@ export function writeRunbook(name: string, cluster: ClusterState, details: Detai
 }
 
 function forWhom({ distribution, isDistributionGuessed = distribution === undefined }: ClusterState): string {
-  const guess = isDistributionGuessed ? ' That is a guess: name another with --distribution.' : '';
+  const guess = isDistributionGuessed ? ' The distribution was assumed; use --distribution to override it.' : '';
   return `These steps are for ${DISTRIBUTIONS[distribution ?? 'systemd'].name}.${guess}`;
 }
 
@@ -55,10 +55,12 @@ export function runbookToRun(name: string, cluster: ClusterState, details: Detai
   const { distribution = 'systemd' } = cluster;
   // kubeadm leaves the members alone after it has written their static pods.
   if (distribution !== 'kubeadm' && isLeftToVendor(name, cluster) && !BY_API.includes(name)) {
-    throw new UsageError(`${DISTRIBUTIONS[distribution].name} manages its members itself: leave out --run to see how`);
+    throw new UsageError(
+      `${DISTRIBUTIONS[distribution].name} manages etcd membership itself: omit --run to print the procedure`,
+    );
   }
   const procedure = RUNBOOKS[name]!.write(cluster, details);
   if (hasAlarm(cluster, 'CORRUPT'))
-    throw new UsageError('--run never clears a CORRUPT alarm: leave it out to see the lines');
+    throw new UsageError('--run is not allowed during a CORRUPT alarm: omit --run to print the commands');
   return { name, ...procedure };
 }

@@ -29,7 +29,7 @@ function defragmentations(members: readonly ClusterMember[], isFull: boolean): S
   // During an alarm, no member counts as healthy.
   const check = ctl(endpointsOf(members), isFull ? 'endpoint status' : 'endpoint health');
   return leaderLast(members).map((member) => ({
-    title: `Defragment ${member.name}${member.status?.isLeader === true ? ', the leader, last' : ''}. It answers nothing for ${pauseText(member)}`,
+    title: `Defragment ${member.name}${member.status?.isLeader === true ? ' (leader)' : ''}, which blocks it for ${pauseText(member)}`,
     lines: [`${check} && ${ctl(member.endpoint, 'defrag --command-timeout=10m')}`],
     action: { kind: 'defragment', member },
   }));
@@ -44,12 +44,12 @@ export function recoverSpace(cluster: ClusterState): Procedure {
   return {
     about: [
       isFull
-        ? 'The database is full, and etcd refuses writes.'
-        : 'No NOSPACE alarm is raised. This frees space all the same.',
-      `The history before revision ${revision} is deleted. No current value is lost. Watches that are behind start again.`,
+        ? 'The database is full, and etcd is rejecting writes.'
+        : 'No NOSPACE alarm is active, but these steps still free space.',
+      `Compaction deletes the history before revision ${revision}. Current values are kept. Watches that are behind must restart.`,
       ...(isFull && settingsFormat !== undefined
         ? [
-            `If the alarm returns, the quota is too small: etcdmark plan --endpoints ${at[0]} --format ${settingsFormat}`,
+            `If the alarm returns, the quota is too small. Size it with: etcdmark plan --endpoints ${at[0]} --format ${settingsFormat}`,
           ]
         : []),
     ],
@@ -57,16 +57,16 @@ export function recoverSpace(cluster: ClusterState): Procedure {
       preparation(cluster),
       look(members),
       {
-        title: `Delete the history before revision ${formatCount(revision)}`,
+        title: `Compact the history up to revision ${formatCount(revision)}`,
         lines: [
-          `${ctl(at, `compact --physical ${revision} --command-timeout=10m`)} || echo 'Go on if the revision has been compacted already'`,
+          `${ctl(at, `compact --physical ${revision} --command-timeout=10m`)} || echo 'Continue if the revision was already compacted'`,
         ],
         action: { kind: 'compact' },
       },
       ...defragmentations(members, isFull),
       {
-        title: 'Clear the alarm',
-        note: 'etcdctl clears all alarms at once, so this line does nothing if one is CORRUPT.',
+        title: 'Disarm the alarm',
+        note: 'etcdctl disarms all alarms at once, so this command does nothing while a CORRUPT alarm is active.',
         lines: [`alarms=$(${ctl(at, 'alarm list')}) && ! echo "$alarms" | grep CORRUPT && ${ctl(at, 'alarm disarm')}`],
         action: { kind: 'disarm' },
       },
@@ -79,12 +79,15 @@ export function defragment(cluster: ClusterState): Procedure {
   const members = soundVoters(cluster);
   const isFull = hasAlarm(cluster, 'NOSPACE');
   const free = members.map(
-    ({ name, status }) => `${name} ${formatBytes((status?.databaseBytes ?? 0) - (status?.inUseBytes ?? 0))}`,
+    ({ name, status }) => `${formatBytes((status?.databaseBytes ?? 0) - (status?.inUseBytes ?? 0))} on ${name}`,
   );
   return {
     about: [
-      `Gives back: ${free.join(', ')}. One member at a time, because a member answers nothing meanwhile.`,
-      ...(isFull ? ['The NOSPACE alarm stays: etcdmark runbook recover-space clears it too.'] : []),
+      `Reclaims ${free.join(', ')}.`,
+      'Defragmentation blocks a member, so members are defragmented one at a time, with the leader last.',
+      ...(isFull
+        ? ['This runbook does not clear the NOSPACE alarm. To clear it too, use etcdmark runbook recover-space.']
+        : []),
     ],
     steps: [
       preparation(cluster),

@@ -37,7 +37,7 @@ export function guessNote(member: NewMember, cluster: ClusterState): string[] {
   const { dataDirectory, isGuess } = directoriesOf(member, cluster);
   return isGuess
     ? [
-        `${dataDirectory} is a guess. For another directory, run etcdmark with --data-dir, and --wal-dir if etcd has it.`,
+        `The data directory is assumed to be ${dataDirectory}. To change it, rerun etcdmark with --data-dir (and --wal-dir, if etcd uses one).`,
       ]
     : [];
 }
@@ -73,12 +73,13 @@ export function startNotes(member: NewMember, cluster: ClusterState): string[] {
     ...guessNote(member, cluster),
     // A database above the quota of one member stops the writes of all.
     lacks('quota-backend-bytes') &&
-      `Give it the same --heartbeat-interval, --election-timeout and --quota-backend-bytes (at least ${formatBytes(quotaBytes)}) as the others: what the line lacks is unknown here.`,
+      `Use the same --heartbeat-interval, --election-timeout and --quota-backend-bytes (at least ${formatBytes(quotaBytes)}) as the other members. Add any that are missing below; etcdmark could not detect them.`,
     usesTls &&
       (lacks('cert-file') && lacks('peer-cert-file')
-        ? 'Add the flags for its certificates, such as --cert-file: they are not known here.'
-        : 'The certificates must be its own.'),
-    isByName(member.peerUrl) && 'etcd cannot listen on a name: replace 0.0.0.0 if it must not listen on all addresses.',
+        ? 'Add the TLS flags, such as --cert-file; etcdmark could not detect them.'
+        : 'The certificates must be issued for this member.'),
+    isByName(member.peerUrl) &&
+      'etcd cannot listen on a hostname. To avoid listening on all interfaces, replace 0.0.0.0 with an IP address.',
   ].filter((note) => note !== false);
 }
 

@@ -68,7 +68,7 @@ export function preparation({ access }: ClusterState): Step {
     value === undefined ? [] : [`${name}=${shellWord(value)}`],
   );
   return {
-    title: access.user === undefined ? 'Prepare this shell' : 'Prepare this shell. Set ETCDCTL_PASSWORD too',
+    title: access.user === undefined ? 'Set up the shell' : 'Set up the shell, and also export ETCDCTL_PASSWORD',
     lines: ['unset ETCDCTL_ENDPOINTS', ...(set.length === 0 ? [] : [`export ${set.join(' ')}`])],
   };
 }
@@ -83,7 +83,7 @@ export function endpointsOf(members: readonly ClusterMember[]): string[] {
 
 export function look(members: readonly ClusterMember[]): Step {
   return {
-    title: 'Look at all members: they must answer, and one must lead',
+    title: 'Check that all members respond and one is the leader',
     lines: [ctl(endpointsOf(members), 'endpoint status -w table')],
     action: { kind: 'look' },
   };
@@ -94,7 +94,7 @@ export const CHECK_KEY = 'etcdmark/runbook-check';
 export function write(members: readonly ClusterMember[]): Step {
   const at = endpointsOf(members);
   return {
-    title: 'Check that a write works',
+    title: 'Check that writes succeed',
     lines: [patiently(ctl(at, `put ${CHECK_KEY} works`)), ctl(at, `del ${CHECK_KEY}`)],
     action: { kind: 'write' },
   };
@@ -109,7 +109,7 @@ export function moveLeader(from: ClusterMember, to: ClusterMember | undefined): 
   if (from.status?.isLeader !== true || to === undefined) return [];
   return [
     {
-      title: `Let ${to.name} lead`,
+      title: `Transfer leadership to ${to.name}`,
       lines: [ctl(from.endpoint, `move-leader ${to.id}`)],
       action: { kind: 'move-leader', from, to },
     },
@@ -121,7 +121,7 @@ export function namesOf(members: readonly { readonly name: string; readonly id?:
 }
 
 export function silence(members: readonly ClusterMember[]): string {
-  return `${namesOf(members)} ${members.length === 1 ? 'does' : 'do'} not answer`;
+  return `${namesOf(members)} ${members.length === 1 ? 'is' : 'are'} unreachable`;
 }
 
 interface Voters {
@@ -138,7 +138,7 @@ export function votersOf({ members, hasQuorum }: ClusterState): Voters {
   const hasMajority = answering.length > silent.length;
   if (!hasMajority && hasQuorum === true) {
     throw new OperationError(
-      `${silence(silent)} here, but the cluster has its quorum: name addresses that reach all members with --endpoints`,
+      `${silence(silent)} from this host, but the cluster has quorum: pass a reachable address for every member in --endpoints`,
     );
   }
   return { answering, silent, hasMajority };
@@ -149,7 +149,7 @@ export function soundVoters(cluster: ClusterState): ClusterMember[] {
   const { answering, silent, hasMajority } = votersOf(cluster);
   if (silent.length > 0) {
     throw new OperationError(
-      `${silence(silent)}: repair that first, or see etcdmark runbook ${hasMajority ? 'replace-member' : 'lost-quorum'}`,
+      `${silence(silent)}: fix that first, or see etcdmark runbook ${hasMajority ? 'replace-member' : 'lost-quorum'}`,
     );
   }
   assertNotCorrupt(cluster);
@@ -169,6 +169,6 @@ export function assertNotCorrupt(cluster: ClusterState, leaving: readonly Cluste
   const next =
     damaged === undefined || cluster.members.length === 1 ? 'restore' : `replace-member --member ${damaged.id}`;
   throw new OperationError(
-    `${damaged?.name ?? 'the cluster'} has a CORRUPT alarm, and clearing it would hide damaged data: see etcdmark runbook ${next}`,
+    `${damaged?.name ?? 'the cluster'} has a CORRUPT alarm, and disarming it would hide the corruption: see etcdmark runbook ${next}`,
   );
 }

@@ -19,30 +19,30 @@ const TALOS = 'https://docs.siderolabs.com/talos/latest';
 const TALOS_OPERATIONS = `${TALOS}/build-and-extend-talos/cluster-operations-and-maintenance`;
 
 const RANCHER_DISK =
-  'Check on each server whether server/db or server/db/etcd is a link or a mount point. If so, it must stay in place when its contents go';
+  'On each server, check whether server/db or server/db/etcd is a symlink or a mount point. If so, keep it in place when you remove its contents';
 const RANCHER_RESTORE = [
-  'Have the server token from the time of the backup',
-  'Unzip a compressed backup. If config.yaml has etcd-s3, a local file needs --etcd-s3=false',
-  'Start the service only if the restore succeeded: otherwise it comes back with the old data',
+  'Get the server token that was in use when the backup was taken',
+  'Unzip the backup if it is compressed. If config.yaml sets etcd-s3, pass --etcd-s3=false to restore a local file',
+  'Start the service only if the restore succeeded. Otherwise, it starts with the old data',
 ];
 const OPENSHIFT_FOLDERS =
-  'Look for folders named etcdmark-* or .etcdmark-* in /var/lib/etcd on each node, such as etcdmark-watch. Stop their pods and move them out: the restore stops at files that it does not know';
+  'On each node, look in /var/lib/etcd for directories named etcdmark-* or .etcdmark-*, such as etcdmark-watch. Stop their pods and move the directories elsewhere, because the restore aborts on unknown files';
 const TALOS_RECOVERY = [
-  'Find the partition with the data of etcd: EPHEMERAL, or from Talos 1.14 on possibly ETCD',
-  'Before any node is wiped, check the backup. A copy of member/snap/db has no checksum: etcdmark backup check then needs --skip-hash-check, and Talos --recover-skip-hash-check',
+  'Find the partition that holds the etcd data: EPHEMERAL, or possibly ETCD in Talos 1.14 and later',
+  'Check the backup before you wipe any node. A copy of member/snap/db has no checksum, so pass --skip-hash-check to etcdmark backup check and --recover-skip-hash-check to Talos',
 ];
 
 function rancher(site: string, recovery: string, servers: string, certificates: string): Pages {
   return {
     'replace-member': [
       `${site}/${servers}`,
-      'Before a new server joins, the old one must be stopped and its Node deleted, which removes its member',
+      'Before a new server joins, stop the old server and delete its Node, which removes the etcd member',
       RANCHER_DISK,
     ],
     grow: [`${site}/${servers}`],
     'lost-quorum': [
       `${site}/${recovery}`,
-      'To keep the data of one server, you need the cluster reset without a snapshot',
+      'To keep the data of one server, run the cluster reset without a snapshot',
       RANCHER_DISK,
     ],
     restore: [`${site}/${recovery}`, RANCHER_DISK, ...RANCHER_RESTORE],
@@ -64,12 +64,15 @@ export const VENDOR_PAGES: Readonly<Record<DistributionId, Pages>> = {
     'replace-member': [OPENSHIFT_RECOVERY],
     grow: [`${OPENSHIFT}/etcd/index`],
     'lost-quorum': [OPENSHIFT_RECOVERY, OPENSHIFT_FOLDERS],
-    restore: [OPENSHIFT_RECOVERY, 'Have the whole folder that cluster-backup.sh wrote', OPENSHIFT_FOLDERS],
+    restore: [OPENSHIFT_RECOVERY, 'Get the complete directory that cluster-backup.sh created', OPENSHIFT_FOLDERS],
     'renew-certificates': [`${OPENSHIFT}/security_and_compliance/certificate-types-and-descriptions`],
     upgrade: [`${OPENSHIFT}/updating_clusters/index`],
   },
   talos: {
-    'recover-space': [`${TALOS_OPERATIONS}/etcd-maintenance`, 'Check that no alarm is CORRUPT before you clear alarms'],
+    'recover-space': [
+      `${TALOS_OPERATIONS}/etcd-maintenance`,
+      'Check that no CORRUPT alarm is active before you disarm alarms',
+    ],
     defragment: [`${TALOS_OPERATIONS}/etcd-maintenance`],
     'replace-member': [
       `${TALOS}/deploy-and-manage-workloads/scaling-down`,
@@ -87,19 +90,22 @@ export const VENDOR_PAGES: Readonly<Record<DistributionId, Pages>> = {
     'lost-quorum': [`${KUBESPRAY}/recover-control-plane.md`],
     restore: [
       `${KUBESPRAY}/recover-control-plane.md`,
-      'The playbook restores only a cluster without quorum. For any other, use --distribution systemd',
+      'The playbook only restores a cluster that has lost quorum. Otherwise, use --distribution systemd',
     ],
     upgrade: [`${KUBESPRAY}/upgrades.md`],
   },
   systemd: {},
 };
 
-const COPY = 'Copy the data directory of each member that has one to another machine';
-const BACKUP = 'Save a backup on another machine, and test it with etcdmark backup check';
+const COPY = 'Copy every remaining member data directory to another host';
+const BACKUP = 'Save a backup to another host, and verify it with etcdmark backup check';
 const FIRST_CHECKS: Readonly<Record<string, readonly string[]>> = {
-  'replace-member': ['Check that a majority is healthy without the member that leaves', BACKUP],
-  'lost-quorum': ['Check that the majority is lost for good. If those members can start, start them instead', COPY],
-  restore: ['Check that the backup is of this cluster, and that you can lose all writes since then', COPY],
+  'replace-member': ['Check that the cluster has a healthy quorum without the member that you are removing', BACKUP],
+  'lost-quorum': [
+    'Confirm that quorum is permanently lost. If the failed members can be restarted, restart them instead',
+    COPY,
+  ],
+  restore: ['Confirm that the backup is from this cluster, and that losing all later writes is acceptable', COPY],
 };
 
 /** Throws if the members that answer show that this is the wrong runbook. */
@@ -107,14 +113,17 @@ export function vendorProcedure(name: string, cluster: ClusterState, details: De
   const { members, distribution = 'systemd' } = cluster;
   const [address, ...checks] = VENDOR_PAGES[distribution][name]!;
   const isSeen = members.some(({ status }) => status !== undefined);
-  const about = isSeen ? members.map(stateOf) : ['No member was reached, so the state of the cluster is unknown.'];
+  const about = isSeen ? members.map(stateOf) : ['No member is reachable, so the cluster state is unknown.'];
   const leaving = isSeen && name === 'replace-member' ? leavingMembers(cluster, details) : [];
   if (leaving.length > 0) about.push(`Replaces ${namesOf(leaving)}.`);
   if (isSeen && name === 'lost-quorum') about.push(...survivorOf(cluster, details).about);
   if (isSeen && ['recover-space', 'defragment'].includes(name)) soundVoters(cluster);
   if (name === 'restore' && details.snapshot !== undefined) about.push(...aboutBackup(cluster, details.snapshot));
   const titles = [
-    ...(FIRST_CHECKS[name] ?? ['Check that all members run. With fewer than three, stopping one is an outage', BACKUP]),
+    ...(FIRST_CHECKS[name] ?? [
+      'Check that all members are running. With fewer than three members, stopping one causes an outage',
+      BACKUP,
+    ]),
     ...checks,
     `Follow the procedure for your version of ${DISTRIBUTIONS[distribution].name}: ${address}`,
   ];
@@ -123,7 +132,7 @@ export function vendorProcedure(name: string, cluster: ClusterState, details: De
 
 function stateOf({ name, id, status, isLearner, directories }: ClusterMember): string {
   const facts = [
-    status === undefined ? 'does not answer' : `revision ${status.revision}, ${formatBytes(status.databaseBytes)}`,
+    status === undefined ? 'unreachable' : `revision ${status.revision}, ${formatBytes(status.databaseBytes)}`,
     isLearner ? 'learner' : status?.isLeader === true && 'leader',
     ...(status?.alarms ?? []).map((alarm) => `${alarm} alarm`),
     directories && `data in ${directories.dataDirectory}`,

@@ -9,18 +9,18 @@ import { DEFAULT_MEMBERS, memberCount } from './target-options.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
 export const LOCAL_CLUSTER_OPTIONS = {
-  members: option('--members', memberCount, 'Members to start', String(DEFAULT_MEMBERS)),
+  members: option('--members', memberCount, 'Number of members', String(DEFAULT_MEMBERS)),
   port: option(
     '--port',
     wholeNumber(1, 65_535),
-    'Client port of the first member; each member uses two ports in a row (default: free ports)',
+    'Client port of the first member; each member uses two consecutive ports (default: free ports)',
   ),
   dataDir: option(
     '--data-dir',
     existingDirectory,
-    'Directory in which the members make their data directories (default: the temporary directory)',
+    'Parent directory for member data (default: the system temporary directory)',
   ),
-  etcdFlag: listOption('--etcd-flag', text('FLAG'), 'Pass a flag of etcd to every member'),
+  etcdFlag: listOption('--etcd-flag', text('FLAG'), 'Pass an etcd flag to every member'),
 };
 
 export interface LocalCluster extends ResultOf<'cluster'> {

@@ -16,7 +16,7 @@ export async function hostProgram(named: string | undefined, context: TaskContex
   if (isSea()) return readProgram(process.execPath);
   if (process.platform !== 'linux') {
     throw new UsageError(
-      'the program for the hosts can only be built on Linux: type npm run build:executable there, and add --executable FILE',
+      'the executable for the hosts can only be built on Linux: run npm run build:executable on a Linux host, and pass the result with --executable FILE',
     );
   }
   // A copy of the source keeps the file until its code changes.
@@ -35,13 +35,13 @@ export async function hostProgram(named: string | undefined, context: TaskContex
 }
 
 async function build(file: string, { progress, signal }: TaskContext): Promise<Program> {
-  progress.update({ phase: 'building the program for the hosts', elapsedS: 0 });
+  progress.update({ phase: 'building the executable for the hosts', elapsedS: 0 });
   const options = { reject: false, cleanup: false, cancelSignal: signal };
   const { failed, stderr } = await execa(process.execPath, [pathOf('../deploy/build/executable.mjs'), file], options);
   signal.throwIfAborted();
   if (!failed) return readProgram(file);
   const reason = /^\w*Error: (.*)/m.exec(stderr)?.[1] ?? stderr.trim().split('\n').at(-1);
-  throw new OperationError(`cannot build the program for the hosts: ${reason}`);
+  throw new OperationError(`cannot build the executable for the hosts: ${reason}`);
 }
 
 function pathOf(compiled: string): string {

@@ -12,7 +12,7 @@ import type { ClusterArguments } from './your-cluster.ts';
 export const EXECUTABLE_OPTION = option(
   '--executable',
   text('FILE'),
-  'The program to carry to the hosts (default: made from this installation)',
+  'etcdmark executable to copy to the hosts (default: built from this installation)',
 );
 
 /** Source: Kubernetes, "Object Names and IDs": a label of RFC 1123. */
@@ -21,19 +21,19 @@ const namespaceName: Kind<string> = {
   parse: (value, flag) => {
     if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value)) return value;
     throw new UsageError(
-      `${flag}: ${JSON.stringify(value)} is not a namespace: use up to 63 lower-case letters, digits and dashes`,
+      `${flag}: ${JSON.stringify(value)} is not a valid namespace: use up to 63 lowercase letters, digits and dashes`,
     );
   },
 };
 
 export const KUBERNETES_OPTIONS = {
-  context: option('--context', text('NAME'), 'Context of the kubeconfig (default: the current one)'),
-  kubeconfig: option('--kubeconfig', text('FILE'), 'The kubeconfig (default: as kubectl finds it)'),
-  namespace: option('--namespace', namespaceName, 'Where the pods run (default: that of the context)'),
+  context: option('--context', text('NAME'), 'kubeconfig context (default: the current context)'),
+  kubeconfig: option('--kubeconfig', text('FILE'), 'Path to the kubeconfig file (default: same as kubectl)'),
+  namespace: option('--namespace', namespaceName, 'Namespace for the pods (default: from the context)'),
   image: option(
     '--image',
     text('IMAGE'),
-    'The image of etcdmark in your registry (default: one named etcdmark that is on the nodes already)',
+    'etcdmark image in your registry (default: an image named etcdmark already on the nodes)',
   ),
 };
 
@@ -52,7 +52,7 @@ export function assertPlace(
   if (hosts !== undefined && kubernetes)
     throw new UsageError('--hosts and --kubernetes cannot be combined: remove one of them');
   const [flag] = [...givenFlags(KUBERNETES_OPTIONS, args, 'context', 'kubeconfig', 'namespace'), ...others];
-  if (flag !== undefined && !kubernetes) throw new UsageError(`${flag} needs --kubernetes`);
+  if (flag !== undefined && !kubernetes) throw new UsageError(`${flag} requires --kubernetes`);
 }
 
 export function kubernetesOptions(
@@ -105,11 +105,12 @@ function splitNames(list: string): string[] {
 }
 
 function hostsOf(list: string | undefined): string[] {
-  if (list === undefined) throw new UsageError('name the hosts with --hosts node-1,node-2,node-3, or add --kubernetes');
+  if (list === undefined) throw new UsageError('no hosts given: add --hosts node-1,node-2,node-3 or --kubernetes');
   const hosts = splitNames(list);
-  if (hosts.includes('')) throw new UsageError('--hosts has an empty name: write --hosts node-1,node-2,node-3');
+  if (hosts.includes(''))
+    throw new UsageError('--hosts contains an empty name: use a list such as node-1,node-2,node-3');
   const twice = hosts.find((host, i) => hosts.indexOf(host) !== i);
-  if (twice !== undefined) throw new UsageError(`--hosts names ${twice} twice: remove one of them`);
+  if (twice !== undefined) throw new UsageError(`--hosts lists ${twice} twice: remove the duplicate`);
   return hosts;
 }
 
@@ -125,11 +126,11 @@ function classNames(texts: readonly string[]): readonly string[] {
   const wrong = names.find((name) => !CLASS_NAME.test(name));
   if (wrong !== undefined) {
     throw new UsageError(
-      `--storage-class: ${JSON.stringify(wrong)} is not the name of a StorageClass: write --storage-class gp3,io2 with names from kubectl get storageclasses`,
+      `--storage-class: ${JSON.stringify(wrong)} is not a valid StorageClass name: use names from kubectl get storageclasses, such as gp3,io2`,
     );
   }
   const twice = names.find((name, i) => names.indexOf(name) !== i);
-  if (twice !== undefined) throw new UsageError(`--storage-class names ${twice} twice: remove one of them`);
+  if (twice !== undefined) throw new UsageError(`--storage-class lists ${twice} twice: remove the duplicate`);
   return names;
 }
 
@@ -148,14 +149,14 @@ export const CLASS_OPTIONS = {
     ...listOption(
       '--storage-class',
       text('NAME,...'),
-      'Measure a new volume of each StorageClass instead of the nodes, and say which to use',
+      'Probe a new volume of each StorageClass instead of the node disks, and recommend one',
     ),
     read: classNames,
   },
   volumeBytes: option(
     '--volume-size',
     volumeSize,
-    `With --storage-class: the size to claim, which speed often follows (default: that of --plan, or ${USUAL_VOLUME_GIB}Gi, or what your cluster needs if that is more)`,
+    `PVC size for --storage-class; performance often depends on it (default: from --plan, otherwise ${USUAL_VOLUME_GIB}Gi or more if the cluster needs it)`,
   ),
 };
 
@@ -184,7 +185,7 @@ export function probeFlags({
   const file = profile.find((name) => !profileNames().includes(name));
   if (file !== undefined) {
     throw new UsageError(
-      `the printed Jobs cannot read --profile ${file}: name one from etcdmark profiles, or remove --print-yaml`,
+      `the printed Jobs cannot read --profile ${file}: use a built-in profile (see etcdmark profiles), or remove --print-yaml`,
     );
   }
   const flag = (name: string, value: number | undefined, unit: string = ''): string[] =>

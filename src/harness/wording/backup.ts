@@ -3,18 +3,19 @@ import type { BackupRuling } from '../judge/backup.ts';
 import { countOf, formatBytes, formatCount, formatSeconds, formatShare, type Verdict } from '../results/run/index.ts';
 import { worded, type Wording } from './wording.ts';
 
-const restores = ({ restoreS }: { restoreS: number }): string => `This backup restores in ${formatSeconds(restoreS)}`;
-
 const BACKUP: Wording<BackupRuling, string> = {
-  damaged: ({ why }) => `This backup cannot be restored: ${why}.`,
-  unread: ({ why }) => `This backup could not be checked: ${why}.`,
-  empty: () => 'This backup is empty: it has no keys.',
-  differs: ({ why }) => `The restored etcd differs from this backup: ${why}.`,
+  damaged: ({ why }) => `The backup cannot be restored: ${why}.`,
+  unread: ({ why }) => `The backup could not be checked: ${why}.`,
+  empty: () => 'The backup is empty: it contains no keys.',
+  differs: ({ why }) => `The restored data does not match the backup: ${why}.`,
   'few-keys': ({ keys, mostKeys, minShare }) =>
-    `This backup has only ${countOf(keys, 'key')}, and another one has ${formatCount(mostKeys)}. If that is right, lower --min-share (${formatShare(minShare)}).`,
-  locked: (one) => `${restores(one)}, but its keys were not compared: add --user root:PASSWORD.`,
-  'previous-unread': (one) => `${restores(one)}, but --previous ${one.file} could not be read: ${one.why}.`,
-  restores: (one) => `${restores(one)}: ${countOf(one.keys, 'key')}, ${formatBytes(one.bytes)}.`,
+    `The backup has only ${countOf(keys, 'key')}, but another backup has ${formatCount(mostKeys)}. If this is expected, lower --min-share (currently ${formatShare(minShare)}).`,
+  locked: ({ restoreS }) =>
+    `Backup restored in ${formatSeconds(restoreS)}, but the keys were not verified because authentication is enabled. Add --user root:PASSWORD.`,
+  'previous-unread': ({ restoreS, file, why }) =>
+    `Backup restored in ${formatSeconds(restoreS)}, but --previous ${file} could not be read: ${why}.`,
+  restores: ({ restoreS, keys, bytes }) =>
+    `Backup restored in ${formatSeconds(restoreS)}: ${countOf(keys, 'key')}, ${formatBytes(bytes)}.`,
 };
 
 export function wordedBackup(ruling: BackupRuling): { verdict: Verdict; text: string } {

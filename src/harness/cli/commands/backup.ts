@@ -25,41 +25,46 @@ export const backupCommand = defineCommand({
   name: 'backup',
   summary: SUMMARIES.backup,
   examples: [
-    ['backup check etcd.db', 'Restore it into a temporary member of the bundled server and compare every key'],
-    ['backup check etcd.db --etcd /usr/local/bin/etcd', 'The same with a real etcd, which needs etcdutl beside it'],
-    ['backup check new.db --previous old.db', 'Also fail if most keys of the previous backup are missing'],
+    ['backup check etcd.db', 'Restore into a temporary bundled member and verify every key'],
+    ['backup check etcd.db --etcd /usr/local/bin/etcd', 'Restore into a real etcd (requires etcdutl)'],
+    ['backup check new.db --previous old.db', 'Also fail if the key count dropped by more than half'],
   ],
   options: {
     action: required(option('action', oneOf(['check']), 'check')),
-    snapshots: listOption(
-      'snapshot',
-      text('FILE'),
-      'Files that etcdctl snapshot save has written, also as gzip or zip',
-    ),
-    previous: listOption('--previous', text('FILE'), 'An older backup of the same etcd, to compare the number of keys'),
-    minShare: option('--min-share', percent, 'Fail with fewer keys than this share of the largest other backup', '50%'),
-    etcd: option('--etcd', text('BINARY'), 'Restore into this etcd instead of the bundled server'),
+    snapshots: listOption('snapshot', text('FILE'), 'Backup files from etcdctl snapshot save (plain, gzip or zip)'),
+    previous: listOption('--previous', text('FILE'), 'Earlier backup of the same cluster, for comparing key counts'),
+    minShare: option('--min-share', percent, 'Minimum key count, as a percentage of the largest other backup', '50%'),
+    etcd: option('--etcd', text('BINARY'), 'Restore into this etcd binary instead of the bundled server'),
     dataRoot: option(
       '--data-root',
       existingDirectory,
-      'Unpack and restore in this directory (default: the temporary directory)',
+      'Directory for the temporary restore (default: the system temporary directory)',
     ),
-    user: secret(option('--user', text('NAME:PASSWORD'), 'A user of the backup with the role root, if it has users')),
-    skipHashCheck: toggle('--skip-hash-check', 'Accept a database without a checksum, copied from a data directory'),
-    details: { ...DETAILS_OPTION, help: 'List every kind of object, not only the ten most numerous' },
+    user: secret(
+      option('--user', text('NAME:PASSWORD'), 'User with the root role, if the backup has authentication enabled'),
+    ),
+    skipHashCheck: toggle(
+      '--skip-hash-check',
+      'Accept a database file that was copied from a data directory and has no checksum',
+    ),
+    details: { ...DETAILS_OPTION, help: 'List all resource types instead of the top 10' },
     report: OWN_REPORT_OPTION,
     ...OWN_CI_OPTIONS,
   },
   run: async (args, context) => {
     const { clock, signal, env, progress } = context;
-    if (args.snapshots.length === 0) throw new UsageError('the backup is missing: etcdmark backup check FILE');
+    if (args.snapshots.length === 0) throw new UsageError('no backup file given: run etcdmark backup check FILE');
     if (isSea() && args.etcd === undefined) {
-      throw new UsageError('this executable contains no server: add --etcd BINARY to restore into a real etcd');
+      throw new UsageError(
+        'this executable does not include the bundled server: add --etcd BINARY to restore into a real etcd',
+      );
     }
     // Only a note: a nightly check on a control-plane node must not begin to fail, and it writes little more than saving the backup did.
     const [live] = endangeredEtcds([{ kind: 'bundled', ...definedOf({ dataRoot: args.dataRoot }) }]);
     if (live)
-      progress.note(`${live.directory}: ${live.evidence}. To spare it the restore, use --data-root on another disk.`);
+      progress.note(
+        `${live.directory}: ${live.evidence}. The restore may slow etcd down; use --data-root on another disk.`,
+      );
     const user = args.user ?? env['ETCDCTL_USER'];
     const found = await tryBackups(args.snapshots, {
       previous: args.previous,

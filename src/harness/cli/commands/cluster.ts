@@ -11,9 +11,9 @@ export const clusterCommand = defineCommand({
   name: 'cluster',
   summary: SUMMARIES.cluster,
   examples: [
-    ['cluster --members 3', 'Three members on free ports, with their data in a temporary directory'],
-    ['cluster --members 1 --port 2379', 'One member on the usual ports of etcd, 2379 and 2380'],
-    ['cluster --etcd-flag=--heartbeat-interval=250', 'With a flag of etcd for every member'],
+    ['cluster --members 3', 'Start three members on free ports, with temporary data directories'],
+    ['cluster --members 1 --port 2379', 'Start one member on the default etcd ports, 2379 and 2380'],
+    ['cluster --etcd-flag=--heartbeat-interval=250', 'Pass an etcd flag to every member'],
   ],
   options: LOCAL_CLUSTER_OPTIONS,
   run: async (args, context) => {

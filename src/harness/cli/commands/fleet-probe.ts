@@ -61,10 +61,10 @@ const OPTIONS = {
   path: option(
     'path',
     text('PATH'),
-    'The directory for etcd’s data on every host (default: that of its etcd, or /var/lib/etcd)',
+    'Directory to probe on each host (default: the WAL location of the local etcd, or /var/lib/etcd)',
   ),
-  hosts: option('--hosts', text('HOST,...'), 'Hosts to measure over ssh, as you would name them to ssh'),
-  kubernetes: toggle('--kubernetes', 'Measure the control-plane nodes of a Kubernetes cluster, with kubectl'),
+  hosts: option('--hosts', text('HOST,...'), 'Hosts to probe over ssh'),
+  kubernetes: toggle('--kubernetes', 'Probe the control-plane nodes of a Kubernetes cluster, using kubectl'),
   ...ACCEPTANCE_OPTIONS,
   ...PROBED_CLUSTER,
   // Earlier releases had the selector under this name.
@@ -76,50 +76,45 @@ const OPTIONS = {
   budget: option(
     '--budget',
     { placeholder: 'BUDGET', parse: parseBudget },
-    'Limit for the p99 of fsync, as for etcdmark probe',
+    'WAL fsync p99 limit, as in etcdmark probe',
     WAL_BUDGETS.etcd.name,
   ),
   strictCommits: STRICT_OPTION,
   warnAboveMs: option(
     '--warn-above-ms',
     milliseconds,
-    'Warn about a disk that is within the budget, but has a higher p99',
+    'Warn if a passing disk has a WAL fsync p99 above this value',
     String(WAL_BUDGETS.etcd.p99Ms),
   ),
   accept: toggle(
     '--accept',
-    'Exit with 0 although a disk is too slow, unless another is inconclusive or was not measured',
+    'Exit with 0 even if a disk fails, unless another disk is inconclusive or was not measured',
   ),
-  durationS: option('--duration', measuredSeconds, 'Longest time for each disk, such as 30s'),
+  durationS: option('--duration', measuredSeconds, 'Maximum duration per disk, such as 30s'),
   allAtOnce: toggle(
     '--all-at-once',
-    'Probe all disks at the same time and find hosts that share one storage backend; refused where etcd runs',
+    'Probe all disks in parallel and detect shared storage backends (not allowed on hosts that run etcd)',
   ),
   sudo: toggle('--sudo', 'Run the probe with sudo on the hosts'),
-  peerPort: option(
-    '--peer-port',
-    wholeNumber(1, 65_535),
-    'Port on which the members reach each other, for the round trips',
-    '2380',
-  ),
+  peerPort: option('--peer-port', wholeNumber(1, 65_535), 'Port for measuring peer RTT', '2380'),
   executable: EXECUTABLE_OPTION,
   ...grouped('With --kubernetes', {
     ...KUBERNETES_OPTIONS,
     nodeSelector: option(
       '--node-selector',
       text('LABEL'),
-      'Select the nodes by a label (default: the role etcd, or else control-plane)',
+      'Node label selector (default: nodes with the etcd role, otherwise control-plane)',
     ),
     distribution: option(
       '--distribution',
       oneOf(DISTRIBUTION_IDS, 'NAME'),
-      `Gives the directory and the SELinux type: ${DISTRIBUTION_IDS.join(', ')} (default: as the nodes tell)`,
+      `Distribution, which sets the data directory and SELinux type: ${DISTRIBUTION_IDS.join(', ')} (default: auto-detected)`,
     ),
-    tolerate: listOption('--tolerate', text('TAINT'), 'Also use nodes with this taint'),
+    tolerate: listOption('--tolerate', text('TAINT'), 'Tolerate this node taint'),
     ...CLASS_OPTIONS,
-    printYaml: toggle('--print-yaml', 'Print a Job to apply yourself, and measure nothing'),
+    printYaml: toggle('--print-yaml', 'Print a Job manifest instead of running the probe'),
   }),
-  details: { ...DETAILS_OPTION, help: 'Also show the round trips, and each disk in full' },
+  details: { ...DETAILS_OPTION, help: 'Also show peer RTTs and the full result for each disk' },
   report: REPORT_OPTION,
   ...OWN_CI_OPTIONS,
 };
@@ -132,17 +127,14 @@ export const fleetProbeCommand = defineCommand({
   examples: [
     [
       'fleet probe --hosts node-1,node-2,node-3',
-      'Three hosts over ssh, one after another; also safe on a running cluster',
+      'Probe three hosts over ssh, one at a time (safe on a running cluster)',
     ],
-    [
-      'fleet probe --hosts node-1,node-2,node-3 --all-at-once',
-      'New hosts: also find those that share one storage backend',
-    ],
+    ['fleet probe --hosts node-1,node-2,node-3 --all-at-once', 'Probe new hosts in parallel and detect shared storage'],
     [
       'fleet probe /data/etcd --hosts node-1,node-2 --sudo --report fleet.html',
-      'Another directory, as root, with a page',
+      'Probe another directory as root and write an HTML report',
     ],
-    ['fleet probe --kubernetes --storage-class gp3,io2', 'Which StorageClass to use for a hosted control plane'],
+    ['fleet probe --kubernetes --storage-class gp3,io2', 'Compare StorageClasses for a hosted control plane'],
   ],
   options: OPTIONS,
   common: ['--hosts', '--kubernetes', '--storage-class', '--plan', '--sudo', '--duration', '--details', '--report'],
@@ -151,12 +143,14 @@ export const fleetProbeCommand = defineCommand({
     const { clock, stdout } = context;
     assertCombination(args, context);
     if (typeof nodes === 'string' && !args.kubernetes && !context.presetFlags?.includes('--nodes')) {
-      context.stderr.write(`etcdmark: --nodes ${nodes} is not used without --kubernetes: for a size, give a number\n`);
+      context.stderr.write(
+        `etcdmark: --nodes ${nodes} is not used without --kubernetes: to set the cluster size, pass a number\n`,
+      );
     }
     if (args.storageClasses.length > 0) return qualifyClasses(args, context);
     if (args.printYaml) {
       const refusal = (flag: string): string =>
-        `${flag} has no effect on the printed Job, which spares a running etcd: remove it`;
+        `${flag} has no effect on the printed Job, which probes at a low rate to protect a running etcd: remove the flag`;
       stdout.write(printedJob(without(args, [...OF_LOAD, 'databaseBytes', 'peerRttMs'], context, refusal)));
       return EXIT.done;
     }
@@ -241,26 +235,28 @@ function assertCombination(args: FleetArguments, { presetFlags = [] }: CommandCo
     const found = againstClasses(args).find(([flag, isGiven]) => isGiven && !presetFlags.includes(flag));
     if (found !== undefined) throw new UsageError(notForClasses(found[0], found[2]));
   } else if (args.volumeBytes !== undefined && !presetFlags.includes('--volume-size')) {
-    throw new UsageError('--volume-size is the size of a claim: add --storage-class NAME, or remove --volume-size');
+    throw new UsageError('--volume-size requires --storage-class: add --storage-class NAME, or remove --volume-size');
   }
   assertPlace(args, givenFlags(OPTIONS, args, 'storageClasses', 'tolerate', 'printYaml'));
   if (printYaml && args.plan !== undefined)
-    throw new UsageError('a printed Job cannot read the file of --plan: to probe for the plan, leave out --print-yaml');
+    throw new UsageError('a printed Job cannot read the --plan file: remove --print-yaml or --plan');
   if (kubernetes && args.requireMount)
-    throw new UsageError('in a pod every volume is a mount of its own: remove --require-mount');
+    throw new UsageError(
+      '--require-mount has no effect with --kubernetes, because every pod volume is a mount point: remove --require-mount',
+    );
   if (kubernetes && args.sudo) throw new UsageError('--sudo has no effect with --kubernetes: remove it');
 }
 
-const ALTERNATIVES = 'classes are alternatives, not members of one cluster';
-const NEW_VOLUME = 'each class gets a new volume in a pod';
+const ALTERNATIVES = 'StorageClasses are probed separately, not as members of one cluster';
+const NEW_VOLUME = 'each StorageClass is probed on a new volume in a pod';
 
 function againstClasses(args: FleetArguments): [flag: string, isGiven: boolean, because: string][] {
   return [
     [`the path ${args.path}`, args.path !== undefined, NEW_VOLUME],
     ['--hosts', args.hosts !== undefined, NEW_VOLUME],
     ['--distribution', args.distribution !== undefined, NEW_VOLUME],
-    ['--executable', args.executable !== undefined, 'the pods run the program of --image'],
-    ['--all-at-once', args.allAtOnce, 'classes that share a backend would slow each other down'],
+    ['--executable', args.executable !== undefined, 'the pods run the executable in --image'],
+    ['--all-at-once', args.allAtOnce, 'StorageClasses that share a backend would slow each other down'],
     ['--peer-port', args.peerPort !== OPTIONS.peerPort.read([]), ALTERNATIVES],
   ];
 }
@@ -291,8 +287,8 @@ function printedJob(args: FleetArguments): string {
   );
   const notes = [
     admissionText(namespace, distribution === 'openshift'),
-    'Set completions and parallelism to the number of nodes that run etcd. Each result names its node:',
-    'if one is named twice, another was cordoned, tainted or down.',
+    'Set completions and parallelism to the number of etcd nodes. Each result is labeled with its node.',
+    'If a node appears twice, another node was cordoned, tainted or down.',
     'Read the results: kubectl logs --selector app.kubernetes.io/instance=etcdmark-probe --container probe',
   ];
   return yamlOf(notes, [job]);

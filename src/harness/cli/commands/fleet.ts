@@ -17,14 +17,15 @@ import { fleetProbeCommand } from './fleet-probe.ts';
 
 const watchCommand = defineCommand({
   name: 'fleet watch',
-  summary: 'Sync once a second on a disk of this host, and export the latencies to Prometheus',
-  examples: [['fleet watch /var/lib/etcd', 'Until Ctrl-C, with the metrics on port 9980']],
+  summary: 'Measure fsync latency on a local disk once per second and export it to Prometheus',
+  examples: [['fleet watch /var/lib/etcd', 'Serve metrics on port 9980 until interrupted']],
   options: {
-    path: option('path', text('PATH'), 'A directory on the disk', DISTRIBUTIONS.systemd.dataDirectory),
-    port: option('--port', wholeNumber(0, 65_535), 'The port for the metrics', '9980'),
+    path: option('path', text('PATH'), 'Directory on the disk to monitor', DISTRIBUTIONS.systemd.dataDirectory),
+    port: option('--port', wholeNumber(0, 65_535), 'Metrics port', '9980'),
   },
   run: async ({ path, port }, { signal, progress }) => {
-    const onListening = (at: number): void => progress.note(`watching ${path}: http://localhost:${at}/metrics`);
+    const onListening = (at: number): void =>
+      progress.note(`monitoring ${path}; metrics are at http://localhost:${at}/metrics`);
     await watchDisk({ path, port, disk: nodeDisk(), signal, onListening });
     return EXIT.done;
   },
@@ -32,8 +33,8 @@ const watchCommand = defineCommand({
 
 const agentCommand = defineCommand({
   name: 'fleet agent',
-  summary: 'The part of etcdmark that runs on the other hosts; you never need to start it',
-  examples: [['fleet agent', 'As fleet probe starts it over ssh; it reads its orders from the standard input']],
+  summary: 'Run the remote agent (internal; started automatically)',
+  examples: [['fleet agent', 'Read requests from standard input, as when started over ssh']],
   options: {},
   run: async (_, { clock, signal, version }) => {
     // The programs of agents that were killed.
@@ -57,17 +58,18 @@ const agentCommand = defineCommand({
 /** The sidecar of a probe's pod, which Kubernetes ends last. */
 const cleanCommand = defineCommand({
   name: 'fleet clean',
-  summary: 'Remove the temporary folders of a probe when its pod ends',
-  examples: [['fleet clean /parent/etcdmark-probe', 'As the sidecar of the pod; it waits for SIGTERM']],
-  options: { path: option('path', text('PATH'), 'The folder in which the probe works') },
+  summary: 'Remove the temporary directories of a probe when its pod terminates',
+  examples: [['fleet clean /parent/etcdmark-probe', 'Run as a sidecar and clean up on SIGTERM']],
+  options: { path: option('path', text('PATH'), 'Working directory of the probe') },
   run: async ({ path: folder }, { clock, signal, progress }) => {
-    if (!folder) throw new UsageError('fleet clean removes the files of a probe when its pod ends: name their folder');
+    if (!folder)
+      throw new UsageError('no directory given: run etcdmark fleet clean PATH with the working directory of the probe');
     if (existsSync(`${folder}/member`))
-      throw new UsageError(`${folder} holds data of etcd: name the probe's own folder`);
-    progress.note(`waiting for SIGTERM or Ctrl-C, to remove etcdmark's temporary folders from ${folder}`);
+      throw new UsageError(`${folder} contains etcd data: pass the working directory of the probe instead`);
+    progress.note(`waiting for SIGTERM or Ctrl-C before removing etcdmark's temporary directories from ${folder}`);
     // A signal alone does not keep a process running.
     while (!signal.aborted) await pause(clock, 3_600_000, signal);
-    for (const path of vacate(folder)) progress.note(`kept ${path}: it is in use, or etcdmark did not make it`);
+    for (const path of vacate(folder)) progress.note(`kept ${path}: in use, or not created by etcdmark`);
     return EXIT.done;
   },
 });
@@ -79,7 +81,13 @@ export const fleetCommand = defineGroup({
   summary: fleetProbeCommand.summary,
   examples: [fleetProbeCommand.examples[0]!, ...watchCommand.examples],
   argument: {
-    action: required(option('action', oneOf(SUBCOMMANDS.map(wordOf)), 'probe, or watch for metrics of this disk')),
+    action: required(
+      option(
+        'action',
+        oneOf(SUBCOMMANDS.map(wordOf)),
+        'probe (test the disks of several hosts) or watch (export fsync metrics)',
+      ),
+    ),
   },
   subcommands: SUBCOMMANDS,
 });

@@ -36,7 +36,7 @@ const newMember: Kind<NewMember> = {
   parse: (value, flag) => {
     const [, name, peerUrl = ''] = /^([^=,]+)=(https?:\/\/[^/\s,]+:\d+)$/.exec(value) ?? [];
     if (name === undefined || !URL.canParse(peerUrl))
-      throw new UsageError(`${flag} ${value} is not NAME=URL: write etcd-4=https://10.0.0.4:2380`);
+      throw new UsageError(`${flag} ${value} is not NAME=URL: use a value such as etcd-4=https://10.0.0.4:2380`);
     return { name, peerUrl };
   },
 };
@@ -46,7 +46,7 @@ const directory: Kind<string> = {
   placeholder: 'PATH',
   parse: (value, flag) => {
     if (!/^\/[^/]/.test(value))
-      throw new UsageError(`${flag} ${value} is not a full path: write, for example, /var/lib/etcd`);
+      throw new UsageError(`${flag} ${value} is not an absolute path: use a path such as /var/lib/etcd`);
     return value.replace(/\/+$/, '');
   },
 };
@@ -56,23 +56,23 @@ const OF_ALL = {
   distribution: option(
     '--distribution',
     oneOf(DISTRIBUTION_IDS, 'NAME'),
-    `Who installed etcd: ${DISTRIBUTION_IDS.join(', ')} (default: found or guessed)`,
+    `Distribution that installed etcd: ${DISTRIBUTION_IDS.join(', ')} (default: detected or assumed)`,
   ),
   dataDirectory: option(
     '--data-dir',
     directory,
-    'The --data-dir of the members; {name} stands for the name of each (default: found or guessed)',
+    'Data directory of the members; {name} expands to the member name (default: detected or assumed)',
   ),
-  walDirectory: option('--wal-dir', directory, 'Their --wal-dir, if they have one'),
-  run: toggle('--run', 'Do the steps one by one, and stop at the first surprise'),
+  walDirectory: option('--wal-dir', directory, 'WAL directory of the members, if separate'),
+  run: toggle('--run', 'Execute the steps, stopping at the first failed check'),
 };
 
 const OF_SOME = {
-  size: option('size', text('FROM-to-TO'), 'The present and the new number of members, such as 3-to-5'),
-  member: option('--member', text('NAME'), 'The member to replace (default: all that do not answer)'),
-  add: listOption('--add', newMember, 'A new member'),
-  snapshot: option('--snapshot', text('FILE'), 'A backup, which tells the members if none of them answers'),
-  to: option('--to', text('VERSION'), 'The new version (default: the next minor version)'),
+  size: option('size', text('FROM-to-TO'), 'Current and target member count, such as 3-to-5'),
+  member: option('--member', text('NAME'), 'Member to replace (default: all unreachable members)'),
+  add: listOption('--add', newMember, 'Member to add'),
+  snapshot: option('--snapshot', text('FILE'), 'Backup to read the member list from if no member is reachable'),
+  to: option('--to', text('VERSION'), 'Target version (default: the next minor version)'),
 };
 
 type RunbookArguments = Values<typeof OF_ALL> & Partial<Values<typeof OF_SOME>> & Values<typeof GLOBAL_OPTIONS>;
@@ -86,12 +86,12 @@ const OWN: Readonly<Record<string, { readonly options: Partial<typeof OF_SOME>; 
   },
   'lost-quorum': {
     options: {
-      member: { ...OF_SOME.member, help: 'The member to keep (default: the one with the most data)' },
+      member: { ...OF_SOME.member, help: 'Member to recover from (default: the most up-to-date member)' },
       snapshot: OF_SOME.snapshot,
     },
     example: '--member etcd-1',
   },
-  restore: { options: { snapshot: { ...OF_SOME.snapshot, help: 'The backup' } }, example: '--snapshot backup.db' },
+  restore: { options: { snapshot: { ...OF_SOME.snapshot, help: 'The backup' } }, example: 'Backup file to restore' },
   'renew-certificates': { options: { snapshot: OF_SOME.snapshot }, example: '' },
   upgrade: { options: { to: OF_SOME.to }, example: '--to 3.6' },
 };
@@ -103,8 +103,8 @@ const SUBCOMMANDS = Object.entries(RUNBOOKS).map(([name, { summary, canRun }]) =
     name: `runbook ${name}`,
     summary,
     examples: [
-      [`${call} --endpoints 10.0.0.1:2379`, 'Print what to type for this cluster'],
-      ...(canRun ? [[`${call} --run`, 'Do it, on the machine of a member'] as const] : []),
+      [`${call} --endpoints 10.0.0.1:2379`, 'Print the commands for this cluster'],
+      ...(canRun ? [[`${call} --run`, 'Execute the steps from a member host'] as const] : []),
     ],
     // Where --run cannot do the steps, it is refused. A script must not take the printed lines for a repair.
     options: { ...options, ...OF_ALL, run: { ...OF_ALL.run, isHidden: !canRun } },
@@ -129,10 +129,10 @@ export const runbookCommand = defineGroup({
   summary: SUMMARIES.runbook,
   examples: [
     ['runbook', listCommand.summary],
-    ['runbook recover-space --endpoints 10.0.0.1:2379', 'The database is full'],
-    ['runbook defragment --run', 'One member at a time, with checks between'],
+    ['runbook recover-space --endpoints 10.0.0.1:2379', 'Recover from a NOSPACE alarm'],
+    ['runbook defragment --run', 'Defragment one member at a time, with health checks'],
   ],
-  argument: { name: option('name', oneOf(Object.keys(RUNBOOKS), 'NAME'), 'The runbook') },
+  argument: { name: option('name', oneOf(Object.keys(RUNBOOKS), 'NAME'), 'Runbook name') },
   subcommands: SUBCOMMANDS,
   bare: listCommand,
 });
@@ -141,7 +141,7 @@ async function followRunbook(name: string, args: RunbookArguments, context: Comm
   const { clock, signal, stdout, stderr, progress } = context;
   const { distribution, dataDirectory, walDirectory } = args;
   if (args.run && !RUNBOOKS[name]!.canRun)
-    throw new UsageError(`--run cannot do ${name}: run its lines on the machines of the members`);
+    throw new UsageError(`${name} does not support --run: run the printed commands on the member hosts`);
   const settings = clusterSettings(args, context);
   const connection = controlOptions(settings);
   const { snapshot } = args;
@@ -166,7 +166,7 @@ async function followRunbook(name: string, args: RunbookArguments, context: Comm
       throw error;
     if (stopped.members.length === 0) throw error;
     progress.note(
-      `no member answers (${errorMessage(error)}), so ${backup ? 'the backup' : 'the data on this machine'} tells which members there are`,
+      `no member is reachable (${errorMessage(error)}); using the member list from ${backup ? 'the backup' : 'the local data directory'}`,
     );
     return { ...stopped, version: backup?.version };
   });
@@ -202,7 +202,7 @@ async function readBackup(path: string, unpacked: string): Promise<Backup> {
     try {
       const bolt = readBolt(file);
       const isWhole = await checksumMatches(file, () => Promise.resolve());
-      if (isWhole === false) throw new Error('its checksum does not match');
+      if (isWhole === false) throw new Error('the checksum does not match');
       let revision = 0;
       for (const { main } of storedRevisions(bolt)) revision = main;
       const version = [...bolt.entries('cluster')].find(
@@ -220,6 +220,6 @@ async function readBackup(path: string, unpacked: string): Promise<Backup> {
       file.close();
     }
   } catch (error) {
-    throw new OperationError(`--snapshot ${path} cannot be read as a backup of etcd: ${errorMessage(error)}`);
+    throw new OperationError(`cannot read --snapshot ${path} as an etcd backup: ${errorMessage(error)}`);
   }
 }

@@ -162,7 +162,7 @@ export class Caller {
       }
     }
     if (failures.length === 1) throw failures[0]!;
-    throw new OperationError(`no endpoint can be reached: ${failures.map(({ message }) => message).join('; ')}`);
+    throw new OperationError(`no endpoint is reachable: ${failures.map(({ message }) => message).join('; ')}`);
   }
 }
 
@@ -198,7 +198,7 @@ function invoke(
       (error: ServiceError | null, response?: Response) => {
         signal?.removeEventListener('abort', abort);
         if (error === null && response !== undefined) resolve(response);
-        else reject(error ?? new OperationError(`${method.path} was answered with nothing`));
+        else reject(error ?? new OperationError(`${method.path} returned no response`));
       },
     );
     const abort = (): void => call.cancel();
@@ -223,7 +223,7 @@ async function failureOf(
   const found = await channel.diagnosis();
   if (found !== undefined) return new EndpointError(endpoint, found.problem, found.text, unsent);
   if (error.code === status.DEADLINE_EXCEEDED) {
-    return new EndpointError(endpoint, 'deadline', `did not answer ${path} within ${timeoutMs} ms`, false);
+    return new EndpointError(endpoint, 'deadline', `did not respond to ${path} within ${timeoutMs} ms`, false);
   }
   return new EndpointError(endpoint, 'lost', `lost the connection during ${path}: ${error.details}`, unsent);
 }

@@ -47,7 +47,7 @@ export type ControlClient = ControlCalls & {
  */
 export function connectControl(options: ControlOptions): ControlClient {
   const endpoints = options.endpoints.map((one) => (typeof one === 'string' ? parseEndpoint(one) : one));
-  if (endpoints.length === 0) throw new UsageError('there is no endpoint: give host:port,host:port');
+  if (endpoints.length === 0) throw new UsageError('no endpoints given: specify them as host:port,host:port');
   const dialTimeoutMs = options.dialTimeoutMs ?? DEFAULT_DIAL_TIMEOUT_MS;
   const channels = endpoints.map((endpoint) => new Channel(endpoint, options.tls, dialTimeoutMs));
   const session = new Session(options.user);

@@ -43,19 +43,19 @@ export async function diagnose(
   if (bytes[0] === TLS_ALERT || bytes[0] === TLS_HANDSHAKE || /HTTPS server/.test(bytes.toString('latin1')))
     return WANTS_TLS;
   if (bytes.toString('latin1').startsWith('HTTP/')) {
-    return { problem: 'not-etcd', text: 'answers with HTTP/1 instead of gRPC: it is not an etcd client port' };
+    return { problem: 'not-etcd', text: 'is not an etcd client port: it responded with HTTP/1 instead of gRPC' };
   }
-  if (bytes.length > 0) return { problem: 'not-etcd', text: 'does not answer with HTTP/2: it is not etcd' };
+  if (bytes.length > 0) return { problem: 'not-etcd', text: 'is not etcd: the response is not HTTP/2' };
   // Some TLS servers close a plain connection without an answer.
   if ((await handshake(endpoint, { insecureSkipVerify: true }, timeoutMs)).spoke) return WANTS_TLS;
   return plain.closed
-    ? { problem: 'lost', text: 'accepts the connection and closes it without an answer' }
-    : { problem: 'silent', text: `accepts the connection but does not answer within ${timeoutMs} ms` };
+    ? { problem: 'lost', text: 'accepted the connection but closed it without responding' }
+    : { problem: 'silent', text: `accepted the connection but did not respond within ${timeoutMs} ms` };
 }
 
 const WANTS_TLS: Diagnosis = {
   problem: 'wants-tls',
-  text: 'expects TLS: use https:// and --cacert',
+  text: 'requires TLS: use https:// and --cacert',
 };
 
 const WANTS_PLAIN: Diagnosis = {
@@ -72,18 +72,18 @@ export function certificateProblem(error: unknown, tls: TlsOptions | undefined):
   const code = errorCode(error) ?? '';
   if (CLIENT_REFUSED.test(code)) {
     return tls?.cert === undefined
-      ? 'needs a client certificate: add --cert and --key (on a kubeadm node: ' +
+      ? 'requires a client certificate: add --cert and --key (on a kubeadm node: ' +
           '--cacert /etc/kubernetes/pki/etcd/ca.crt --cert /etc/kubernetes/pki/etcd/healthcheck-client.crt ' +
           '--key /etc/kubernetes/pki/etcd/healthcheck-client.key)'
-      : "refuses the client certificate: use one that the cluster's CA has signed, with --cert and --key";
+      : 'rejected the client certificate: pass a certificate signed by the cluster CA with --cert and --key';
   }
-  if (code === 'ERR_OSSL_X509_KEY_VALUES_MISMATCH') return 'cannot be used: --key does not belong to --cert';
+  if (code === 'ERR_OSSL_X509_KEY_VALUES_MISMATCH') return 'cannot be used: --key does not match --cert';
   if (/BAD_DECRYPT|BAD_PASSWORD|INTERRUPTED_OR_CANCELLED/.test(code)) {
-    return 'cannot be used: --key has a password; write it without one with openssl pkey -in KEY -out NEW-KEY';
+    return 'cannot be used: --key is encrypted; decrypt it with openssl pkey -in KEY -out NEW-KEY';
   }
   // Node's error codes for a certificate without a trusted CA.
   if (/SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET)/.test(code)) {
-    return `has a certificate that no trusted CA signed (${errorMessage(error)}): name its CA with --cacert`;
+    return `has a certificate signed by an unknown authority (${errorMessage(error)}): pass the CA with --cacert`;
   }
   return undefined;
 }
@@ -92,12 +92,12 @@ async function diagnoseTls(endpoint: Endpoint, tls: TlsOptions, timeoutMs: numbe
   const { error, http2, spoke } = await handshake(endpoint, tls, timeoutMs);
   if (error === undefined) {
     if (http2) return undefined;
-    return { problem: 'not-etcd', text: 'accepts TLS but not HTTP/2: it is not an etcd client port' };
+    return { problem: 'not-etcd', text: 'is not an etcd client port: it accepts TLS but not HTTP/2' };
   }
   if (spoke) {
-    const text = certificateProblem(error, tls) ?? `fails the TLS handshake: ${oneLine(error.message)}`;
+    const text = certificateProblem(error, tls) ?? `failed the TLS handshake: ${oneLine(error.message)}`;
     if ('port' in endpoint.address && endpoint.address.port === PEER_PORT) {
-      return { problem: 'certificate', text: `${text}. ${PEER_PORT} is usually the port for peers: try 2379` };
+      return { problem: 'certificate', text: `${text}. ${PEER_PORT} is usually the peer port: try 2379` };
     }
     return { problem: 'certificate', text };
   }
@@ -105,7 +105,7 @@ async function diagnoseTls(endpoint: Endpoint, tls: TlsOptions, timeoutMs: numbe
   if (plain.bytes.length > 0) return WANTS_PLAIN;
   return {
     problem: 'silent',
-    text: 'accepts the connection but does not answer a TLS handshake in time: to wait longer, set ETCDCTL_DIAL_TIMEOUT=5s',
+    text: 'accepted the connection but the TLS handshake timed out: to wait longer, set ETCDCTL_DIAL_TIMEOUT=5s',
   };
 }
 
@@ -115,7 +115,7 @@ interface Heard {
   readonly error: Error | undefined;
 }
 
-const NO_CONNECTION = Object.assign(new Error('no connection within the timeout'), { code: 'ETIMEDOUT' });
+const NO_CONNECTION = Object.assign(new Error('connection timed out'), { code: 'ETIMEDOUT' });
 
 /** Connects, sends `opening` and collects the first bytes of the answer. Without an opening it only connects. */
 function listen(endpoint: Endpoint, timeoutMs: number, opening: Buffer | undefined): Promise<Heard> {
@@ -166,7 +166,7 @@ function handshake(endpoint: Endpoint, tls: TlsOptions, timeoutMs: number): Prom
       socket.destroy();
       resolve({ error, http2, spoke: secure || (error !== undefined && isTlsError(error)) });
     };
-    socket.setTimeout(timeoutMs, () => done(new Error('no answer')));
+    socket.setTimeout(timeoutMs, () => done(new Error('handshake timed out')));
     socket.on('secureConnect', () => {
       secure = true;
       // Servers reject a missing client certificate only after the handshake, so wait for the first answer.
@@ -175,7 +175,7 @@ function handshake(endpoint: Endpoint, tls: TlsOptions, timeoutMs: number): Prom
     });
     socket.on('data', () => done());
     socket.on('error', done);
-    socket.on('close', () => done(new Error('closed by the other side')));
+    socket.on('close', () => done(new Error('connection closed by peer')));
   });
 }
 
@@ -193,18 +193,18 @@ function connectionError(error: Error): Diagnosis {
   const code = errorCode(error);
   switch (code) {
     case 'ECONNREFUSED':
-      return { problem: 'refused', text: 'refuses the connection: no server listens there' };
+      return { problem: 'refused', text: 'refused the connection: check that etcd is running there' };
     case 'ENOENT':
-      return { problem: 'refused', text: 'does not exist: there is no such socket file' };
+      return { problem: 'refused', text: 'does not exist: check the socket path' };
     case 'ETIMEDOUT':
     case 'EHOSTUNREACH':
     case 'ENETUNREACH':
-      return { problem: 'silent', text: 'does not answer: check the address and the firewall' };
+      return { problem: 'silent', text: 'is unreachable: check the address and the firewall' };
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
-      return { problem: 'unresolved', text: 'has an unknown host name' };
+      return { problem: 'unresolved', text: 'cannot be resolved: check the hostname' };
     default:
-      return { problem: 'lost', text: `cannot be connected to: ${oneLine(errorMessage(error))}` };
+      return { problem: 'lost', text: `is unreachable: ${oneLine(errorMessage(error))}` };
   }
 }
 
@@ -240,18 +240,23 @@ export function answeredError(
   if (known.name !== 'other') return known;
   const http = /HTTP status code:? (\d+)/.exec(error.details);
   if (http !== null) {
-    return new EndpointError(endpoint, 'not-etcd', `answers a gRPC call with HTTP ${http[1]}: it is not etcd`, false);
+    return new EndpointError(endpoint, 'not-etcd', `is not etcd: a gRPC call returned HTTP ${http[1]}`, false);
   }
   switch (error.code) {
     case status.UNIMPLEMENTED:
-      return new EndpointError(endpoint, 'not-etcd', `does not know ${path}: it is not etcd, or too old for it`, false);
+      return new EndpointError(
+        endpoint,
+        'not-etcd',
+        `does not implement ${path}: the server is not etcd, or is too old`,
+        false,
+      );
     case status.UNAVAILABLE:
     case status.DEADLINE_EXCEEDED:
       return undefined;
     case status.INTERNAL:
       // grpc-js reports messages that cannot be decoded and broken streams this way.
       if (/parsing error/.test(error.details)) {
-        return new EndpointError(endpoint, 'not-etcd', `gives an invalid answer to ${path}`, false);
+        return new EndpointError(endpoint, 'not-etcd', `returned an invalid response to ${path}`, false);
       }
       return /RST_STREAM/.test(error.details) ? undefined : known;
     default:

@@ -87,7 +87,7 @@ export function settingsFromEnvironment(env: Readonly<Record<string, string | un
 export function controlOptions(settings: ConnectionSettings): ControlOptions {
   const { cert, key } = settings;
   if ((cert === undefined) !== (key === undefined)) {
-    throw new UsageError(`--${cert ? 'cert' : 'key'} needs --${cert ? 'key' : 'cert'}`);
+    throw new UsageError(`--${cert ? 'cert' : 'key'} requires --${cert ? 'key' : 'cert'}`);
   }
   const wantsTls = settings.caCert !== undefined || cert !== undefined || settings.insecureSkipTlsVerify === true;
   return {
@@ -111,7 +111,7 @@ export function controlOptions(settings: ConnectionSettings): ControlOptions {
 function parseUser(user: string, password: string | undefined): { name: string; password: string } {
   const colon = user.indexOf(':');
   if (password !== undefined) return { name: user, password };
-  if (colon < 1) throw new UsageError('--user has no password: write name:password, or set ETCDCTL_PASSWORD');
+  if (colon < 1) throw new UsageError('--user has no password: use name:password, or set ETCDCTL_PASSWORD');
   return { name: user.slice(0, colon), password: user.slice(colon + 1) };
 }
 
@@ -133,7 +133,7 @@ export function parseDuration(text: string, what: string): number {
   if (durationMs === undefined) {
     throw new UsageError(`${what} is '${text}', but must be a duration such as 500ms, 5s or 1m30s`);
   }
-  if (durationMs === 0) throw new UsageError(`${what} is '${text}', but must be above 0`);
+  if (durationMs === 0) throw new UsageError(`${what} is '${text}', but must be greater than 0`);
   return durationMs;
 }
 
@@ -170,10 +170,11 @@ export function parseEndpoint(text: string): Endpoint {
       return { text, address: hostAndPort(text, rest), secure: scheme === 'https' };
     case 'unix':
     case 'unixs':
-      if (rest === '') throw new UsageError(`endpoint '${text}' has no path: write it like unix:///run/etcd.sock`);
+      if (rest === '')
+        throw new UsageError(`endpoint '${text}' has no path: use a value such as unix:///run/etcd.sock`);
       return { text, address: { path: rest }, secure: scheme === 'unixs' };
     default:
-      throw new UsageError(`endpoint '${text}' has the unknown scheme ${scheme}: use http, https, unix or unixs`);
+      throw new UsageError(`endpoint '${text}' has an unknown scheme (${scheme}): use http, https, unix or unixs`);
   }
 }
 

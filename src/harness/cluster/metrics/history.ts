@@ -57,8 +57,10 @@ export async function readHistory(server: Prometheus, selector: string, period: 
   if (clusters[0] === undefined) {
     const [from, to] = [period.fromMs, period.toMs].map((ms) => new Date(ms).toISOString());
     throw new OperationError(
-      `Prometheus at ${server.url} has no ${GAUGES.hasLeader}{${selector}} from ${from} to ${to}: ` +
-        ['check --selector, --since and --until, and that it scrapes etcd', ...server.warnings].join('. It warns: '),
+      `Prometheus at ${server.url} has no data for ${GAUGES.hasLeader}{${selector}} from ${from} to ${to}: ` +
+        ['check --selector, --since and --until, and that Prometheus scrapes etcd', ...server.warnings].join(
+          '. Warning: ',
+        ),
     );
   }
   if (clusters.length > 1) {

@@ -73,14 +73,14 @@ export async function queryRange(server: Prometheus, query: string, steps: Steps
 
 function seriesIn(answer: Answer, server: Prometheus): Series[] {
   if (answer.status === 'error') {
-    const refusal = `Prometheus at ${server.url} refuses the query: ${firstLine(withoutHeaders(answer.error, server))}`;
+    const refusal = `Prometheus at ${server.url} rejected the query: ${firstLine(withoutHeaders(answer.error, server))}`;
     // VictoriaMetrics has one type for all errors.
     if (answer.errorType === 'bad_data' || /cannot parse|invalid regexp/.test(answer.error))
       throw new UsageError(`${refusal}. Check --selector`);
     throw new OperationError(`${refusal}. Try a shorter --since`);
   }
   for (const warning of answer.warnings ?? []) server.warnings.add(withoutHeaders(warning, server));
-  if (answer.isPartial === true) server.warnings.add('the answer is partial');
+  if (answer.isPartial === true) server.warnings.add('the response is partial');
   return answer.data.result.map(({ metric, values }) => ({
     labels: metric,
     points: values.map(([atS, text]) => [atS, Number(text)] as const).filter(([, value]) => Number.isFinite(value)),
@@ -104,26 +104,26 @@ async function ask(server: Prometheus, path: 'query' | 'query_range', parameters
     signal.throwIfAborted();
     if (deadline.aborted)
       throw new OperationError(
-        `Prometheus at ${url} gave no complete answer within ${TIMEOUT_MS / 1_000} s. Try a shorter --since`,
+        `the query to Prometheus at ${url} timed out after ${TIMEOUT_MS / 1_000} s. Try a shorter --since`,
       );
     const isUntrusted = /SELF_SIGNED|UNABLE_TO/.test(errorCode(error) ?? '');
     const hint = isUntrusted ? 'Add --prometheus-cacert FILE' : 'Check --prometheus';
-    throw new OperationError(`Prometheus at ${url} cannot be read: ${firstLine(error) || errorCode(error)}. ${hint}`);
+    throw new OperationError(`cannot query Prometheus at ${url}: ${firstLine(error) || errorCode(error)}. ${hint}`);
   });
   // Source: ErrNoOrgID of grafana/dskit, which Mimir answers with.
   if (status !== 200 && body.includes('no org id'))
-    throw new OperationError(`Prometheus at ${url} needs a tenant: add --prometheus-header X-Scope-OrgID=TENANT`);
+    throw new OperationError(`Prometheus at ${url} requires a tenant: add --prometheus-header X-Scope-OrgID=TENANT`);
   if (status === 401 || status === 403) {
     const verb = 'authorization' in headers ? 'check' : 'add';
     throw new OperationError(
-      `Prometheus at ${url} denies access (${status}): ${verb} --prometheus-token-file, --prometheus-user or --prometheus-header`,
+      `Prometheus at ${url} denied access (HTTP ${status}): ${verb} --prometheus-token-file, --prometheus-user or --prometheus-header`,
     );
   }
   try {
     return AnswerSchema.parse(JSON.parse(body));
   } catch {
     throw new OperationError(
-      `${url} does not answer as Prometheus does (status ${status}): give --prometheus the address before /api/v1`,
+      `${url} did not return a Prometheus API response (HTTP ${status}): set --prometheus to the base URL, without /api/v1`,
     );
   }
 }

@@ -10,8 +10,8 @@ const SEARCH_TIMEOUT_MS = 5_000;
 /** The text of /metrics. Rejects if it is not that of an etcd. */
 export async function fetchMetrics(url: string, timeoutMs: number, tls?: TlsOptions, agent?: Agent): Promise<string> {
   const { status, body } = await httpGet(`${url}/metrics`, timeoutMs, tls, { agent: agent ?? false });
-  if (status !== 200) throw new Error(`/metrics answers ${status}`);
-  if (!/^etcd_server_/m.test(body)) throw new Error('/metrics is not that of an etcd');
+  if (status !== 200) throw new Error(`/metrics returned HTTP ${status}`);
+  if (!/^etcd_server_/m.test(body)) throw new Error('/metrics contains no etcd metrics');
   return body;
 }
 

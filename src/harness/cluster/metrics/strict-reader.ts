@@ -58,17 +58,17 @@ export class StrictReader {
       .trim();
     const { 0: name, index } = this.usedName.exec(line)!;
     const [margin, text] = [line.slice(0, index), line.slice(index).replace(/ ?(?:`{1,3}|\|)$| # .*/, '')];
-    if (this.joinedLines.test(line)) throw this.damaged('a line break is missing', line);
+    if (this.joinedLines.test(line)) throw this.damaged('missing line break', line);
     if (!MARGIN.test(margin)) return undefined;
     const sample = sampleIn(text);
     if (sample === undefined) {
       if (PROSE.test(line.slice(index + name.length))) return undefined;
-      throw this.damaged('this line is not a name and a number', line);
+      throw this.damaged('expected a metric name and a value', line);
     }
     const fault = this.faultOf(sample, text);
     if (fault !== undefined) throw this.damaged(fault, line);
     if (++this.count > INPUT_LIMITS.metrics.most)
-      throw this.errorOf(`is over the limit of ${limitText(INPUT_LIMITS.metrics)}: give fewer scrapes`);
+      throw this.errorOf(`exceeds the limit of ${limitText(INPUT_LIMITS.metrics)}: pass fewer scrapes`);
     if (line.endsWith(text) && !COMPLETE.test(text)) this.openLine = text;
     return sample;
   }
@@ -76,13 +76,13 @@ export class StrictReader {
   private faultOf({ name, series, labels, value }: NamedSample, text: string): string | undefined {
     // A time stamp has 13 digits. Other digits after a space are the rest of the number.
     const written = /^ (\S+)(?: \d{13})?$/.exec(text.slice(series.length))?.[1];
-    if (written === undefined || !Number.isFinite(value)) return 'this line is not a name and a number';
+    if (written === undefined || !Number.isFinite(value)) return 'expected a metric name and a value';
     if (WHOLE.test(name) && (!Number.isInteger(value) || /^[1-9]\d{0,2}\.000$|e\+[01]$/.test(written)))
-      return 'this count is cut, or not a whole number';
+      return 'count is truncated or not an integer';
     if (name.endsWith('_bucket') && !/^(?:\+?Inf|\d+(?:\.\d+)?(?:e[+-]?\d+)?)$/.test(labels['le'] ?? ''))
-      return 'this bucket has no number in its label le';
+      return 'bucket has no numeric le label';
     const needed = this.used.neededLabels?.[name];
-    return needed === undefined || needed in labels ? undefined : `this line has no label ${needed}`;
+    return needed === undefined || needed in labels ? undefined : `missing label ${needed}`;
   }
 
   private damaged(why: string, line: string): Error {
@@ -91,10 +91,10 @@ export class StrictReader {
 }
 
 export function damagedText(why: string): string {
-  return `is damaged, so save it again: ${why}`;
+  return `is malformed (${why}): save the metrics again`;
 }
 
 /** `line` is the `openLine` at the end of `file`. */
 export function cutText(file: string, line: string): string {
-  return `${file} ends without a line break, so its last number may be cut: ${excerptOf(line)}`;
+  return `${file} does not end with a line break, so the last value may be truncated: ${excerptOf(line)}`;
 }

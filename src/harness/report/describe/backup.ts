@@ -16,14 +16,14 @@ export function describeBackup(backup: ResultOf<'backup'>, { details }: ReportOp
     const others = kinds.slice(listed);
     const rows = kinds.slice(0, listed).map(({ name, count }) => [name, formatCount(count)]);
     if (others.length > 0) {
-      rows.push([`${others.length} other kinds`, formatCount(sum(others, ({ count }) => count))]);
+      rows.push([`${others.length} other types`, formatCount(sum(others, ({ count }) => count))]);
     }
     const about =
-      ifKnown(revision, () => `Revision ${revision}, hash ${hash}, as in etcdutl snapshot status`) ??
+      ifKnown(revision, () => `Revision ${revision}, hash ${hash} (as reported by etcdutl snapshot status)`) ??
       (files.length === 1 ? file : undefined);
     return [
       answer({ subject: `Backup ${file}`, verdict, text: files.length === 1 ? text : `${file}: ${text}`, about }),
-      table({ columns: ['Objects', 'Count'], rows }),
+      table({ columns: ['Resource type', 'Objects'], rows }),
     ];
   });
   const text = `${files.filter(({ verdict }) => verdict === 'pass').length} of ${files.length} backups passed.`;

@@ -38,7 +38,7 @@ export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Bl
       facts(machineFacts(probe.environment)),
     ]),
   );
-  const roundTrips = section('Round trips between the hosts', table(roundTripTable(fleet)));
+  const roundTrips = section('Mean peer RTT', table(roundTripTable(fleet)));
   const classCount = hosts.length === 1 ? '1 StorageClass' : `${hosts.length} StorageClasses`;
   return [
     answer({
@@ -48,24 +48,29 @@ export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Bl
       text: storageClasses ? classesHeadline(fleet, storageClasses.requestedBytes) : fleetHeadline(fleet),
       second: fleet.failedLinks && {
         mark: 'warning',
-        text: 'Not all hosts reach each other: check their firewalls, --peer-port, and etcd’s --listen-peer-urls.',
+        text: 'Some hosts cannot reach each other. Check the firewalls, --peer-port and etcd’s --listen-peer-urls.',
       },
       about: isSameLoad(measured)
         ? measured[0] && testedText(measured[0].probe)
-        : 'The loads differed, and are named below',
+        : 'The workload differed between hosts (see below)',
       partial: measured.some(({ probe }) => probe.partial),
       startedAt: fleet.startedAt,
     }),
-    section('Side by side, best first', table(fleetTable(fleet)), list(fleetReasons(fleet)), conditions(hosts)),
+    section('Disk ranking', table(fleetTable(fleet)), list(fleetReasons(fleet)), conditions(hosts)),
     section(
-      'Left in the cluster',
+      'Leftover resources',
       hosts.map(({ host, leftover }) => leftover && [paragraph(`${host}: ${leftover.text}`), paste(leftover.command)]),
     ),
-    byPercentile('fleet-fsync', 'Sync latency by percentile', 'How long the syncs of each disk take.', latencies),
+    detail(
+      section(
+        'Latency distribution',
+        byPercentile('fleet-fsync', 'WAL fsync latency by percentile', 'Each line is one disk.', latencies),
+      ),
+    ),
     settingsSection({ recommendations: fleet.timeouts }),
     details ? roundTrips : detail(roundTrips),
     details === true && inShort(measured.map(({ host, probe }) => section(host, describeProbe(probe, { details })))),
-    section('Each disk', each),
+    section('Results by disk', each),
     runAgain(fleet.command),
   ];
 }
@@ -78,10 +83,10 @@ function classesHeadline({ hosts, accepted }: Fleet, requestedBytes: number): st
   const [passed, open, failed] = [namesOf('pass'), namesOf('inconclusive'), namesOf('fail')];
   return joined(
     [
-      passed.length > 0 && `Use ${OR.format(passed)}.`,
-      failed.length > 0 && `Do not use ${OR.format(failed)}${accepted === true ? ' (accepted all the same)' : ''}.`,
+      passed.length > 0 && `Recommended: ${OR.format(passed)}.`,
+      failed.length > 0 && `Failed: ${AND.format(failed)}${accepted === true ? ' (accepted with --accept)' : ''}.`,
       open.length > 0 && `Inconclusive: ${AND.format(open)}.`,
-      `Measured with a claim of ${formatBytes(requestedBytes)}; another size can have another speed.`,
+      `Measured with a volume size of ${formatBytes(requestedBytes)}; performance can vary with size.`,
     ],
     ' ',
   );
@@ -98,11 +103,11 @@ function fleetHeadline({ hosts, verdict, accepted }: Fleet): string {
   const [worst = measured.at(-1)!, ...others] = measured.filter((one) => one.verdict === verdict).reverse();
   if (verdict === 'pass' && others.length > 0)
     return probeSentence({ ...worst.probe, path: `Each of the ${hosts.length} disks` });
-  const sentence = probeSentence({ ...worst.probe, path: `The disk of ${worst.host}` });
+  const sentence = probeSentence({ ...worst.probe, path: `The disk on ${worst.host}` });
   const also =
     others.length > 0 &&
     `${verdict === 'fail' ? 'Also failed' : 'Also inconclusive'}: ${AND.format(others.map(({ host }) => host))}`;
-  return joined([sentence, also, accepted && 'This is accepted by --accept'], '. ');
+  return joined([sentence, also, accepted && 'Accepted with --accept'], '. ');
 }
 
 function hasProbe(host: FleetHost): host is FleetHost & { readonly probe: Probe } {
@@ -127,11 +132,12 @@ function conditions(hosts: readonly FleetHost[]): Blocks {
 }
 
 function fleetTable({ hosts, writeWaits, storageClasses }: Fleet): DataTable {
-  if (storageClasses) return ranking(hosts, 'Class', ['Size', 'Node'], ({ claim }) => [claim?.capacity, claim?.node]);
+  if (storageClasses)
+    return ranking(hosts, 'StorageClass', ['Size', 'Node'], ({ claim }) => [claim?.capacity, claim?.node]);
   const waits = new Map(writeWaits.map(({ leader, p99Ms }) => [leader, formatMs(p99Ms)]));
   return {
-    ...ranking(hosts, 'Host', ['Write as leader'], ({ host }) => [waits.get(host)]),
-    note: 'Write as leader: the p99 of the time that a write waits for disks and network if this host is the leader. It waits for the leader’s own sync and for the fastest followers that make a majority.',
+    ...ranking(hosts, 'Host', ['Write p99 as leader'], ({ host }) => [waits.get(host)]),
+    note: 'Write p99 as leader: estimated disk and network latency of a write while this host is the leader. A write waits for the leader’s fsync and for the fastest followers that complete a quorum.',
   };
 }
 
@@ -164,13 +170,11 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, writeWaits }: Fl
     if (error !== undefined) reasons.push({ mark: 'inconclusive', text: `${host} was not measured: ${error}` });
   }
   for (const { from, to, error } of failedLinks) {
-    warn(
-      `${from} cannot reach ${to}: ${error}. Allow that port in the firewalls between them, or name another with --peer-port.`,
-    );
+    warn(`${from} cannot reach ${to}: ${error}. Open the port in the firewall, or choose another with --peer-port.`);
   }
   for (const [a, b] of sharedStorage) {
     warn(
-      `${a} and ${b} slow each other down, so they share one storage backend. A fault of it stops both members: move one of them to other storage.`,
+      `${a} and ${b} slow each other down, which indicates a shared storage backend. A backend failure would stop both members. Move one of them to separate storage.`,
     );
   }
   for (const { host, probe, warning } of hosts) {
@@ -184,7 +188,7 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, writeWaits }: Fl
   const [slowest, fastest] = [writeWaits[0], writeWaits.at(-1)];
   if (slowest !== undefined && fastest !== undefined && slowest.p99Ms > 2 * fastest.p99Ms) {
     warn(
-      `Writes are slowest when ${slowest.leader} is the leader: 99% wait up to ${formatMs(slowest.p99Ms)}, against ${formatMs(fastest.p99Ms)} with ${fastest.leader}.`,
+      `Estimated write latency p99 is ${formatMs(slowest.p99Ms)} with ${slowest.leader} as leader, vs. ${formatMs(fastest.p99Ms)} with ${fastest.leader}.`,
     );
   }
   return reasons;

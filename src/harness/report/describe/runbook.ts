@@ -7,7 +7,7 @@ import type { ResultOf } from '../../results/result.ts';
 export function describeRunbooks({ runbooks }: ResultOf<'runbooks'>): Blocks {
   return [
     detail(answer({ subject: 'Runbooks', text: countOf(runbooks.length, 'runbook') })),
-    facts(runbooks.map(({ name, summary, canRun }) => [name, `${summary}${canRun ? ' (or with --run)' : ''}`])),
+    facts(runbooks.map(({ name, summary, canRun }) => [name, `${summary}${canRun ? ' (supports --run)' : ''}`])),
   ];
 }
 
