@@ -51,10 +51,10 @@ describe('backup check', () => {
   it.each<[string, Uint8Array | string, RegExp]>([
     ['an empty file', '', /the file is empty/],
     ['a file that was cut off', BACKUP.subarray(0, 30_000), /cut off: it has 30000 bytes instead of 61440/],
-    ['a file without its last bytes', BACKUP.subarray(0, -20), /it has no checksum/],
-    ['a changed byte', changed(BACKUP, 20_000), /its checksum does not match/],
-    ['a copied database', DATABASE, /copied from a data directory: save it with etcdctl snapshot save/],
-    ['a compressed file that was cut off', gzipSync(BACKUP).subarray(0, -9), /the gzip file is cut off/],
+    ['a file without its last bytes', BACKUP.subarray(0, -20), /the file has no checksum/],
+    ['a changed byte', changed(BACKUP, 20_000), /the checksum does not match/],
+    ['a copied database', DATABASE, /copied from a data directory; create the backup with etcdctl snapshot save/],
+    ['a compressed file that was cut off', gzipSync(BACKUP).subarray(0, -9), /the gzip file is truncated/],
     ['an error page', `<html>${'x'.repeat(5000)}`, /this is not a readable etcd database/],
     ['a database that was damaged already', signed(changed(DATABASE, branchPage() + 8)), /page \d+ is damaged/],
   ])('refuses %s with its reason', async (name, bytes, reason) => {
@@ -120,12 +120,15 @@ describe('a compressed backup', () => {
     ['tar and gzip', gzipSync(`${'\0'.repeat(257)}ustar`)],
   ])('is not called bad if %s wrote it', async (tool, bytes) => {
     const { stdout, exitCode } = await runCli(['backup', 'check', file(tool, bytes)]);
-    expect([exitCode, stdout]).toEqual([3, expect.stringContaining(`could not be checked: it was written by ${tool}`)]);
+    expect([exitCode, stdout]).toEqual([
+      3,
+      expect.stringContaining(`could not be checked: the file was created with ${tool}`),
+    ]);
   });
 
   it.each(STORED)('is not unpacked beyond the limit: %#', async (path) => {
     const limit = { what: 'a backup', most: 8192, unit: 'bytes' };
-    await expect(withUnpacked(path, String, { signal, dataRoot, limit })).rejects.toThrow('over the limit of 8 KiB');
+    await expect(withUnpacked(path, String, { signal, dataRoot, limit })).rejects.toThrow('exceeds the limit of 8 KiB');
     expect(readdirSync(dataRoot)).toEqual([]);
   });
 });
@@ -170,7 +173,9 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
       const backup = await inspected(readFileSync(join(directory, 'leased.db')));
       const connection = { endpoints: [etcd.endpoint] };
       expect(await compareKeys(backup, connection, signal)).toBeUndefined();
-      expect(await compareKeys({ ...backup, revision: 5 }, connection, signal)).toBe('it has 0 of 1 keys');
+      expect(await compareKeys({ ...backup, revision: 5 }, connection, signal)).toBe(
+        'the restored member has 0 of 1 keys',
+      );
     } finally {
       await etcd.stop();
     }
@@ -179,7 +184,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
   it('restores a backup with its tools', async () => {
     const args = ['backup', 'check', file('real.db', BACKUP), '--etcd', peerPath('etcd'), '--quiet'];
     const { exitCode, stdout } = await runCli(args);
-    expect(stdout).toMatch(/^✓ This backup restores in .*: 122 keys, 60 KiB\./);
+    expect(stdout).toMatch(/^✓ Backup restored in .*: 122 keys, 60 KiB\./);
     expect(exitCode).toBe(0);
   });
 
@@ -208,8 +213,8 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
       });
     try {
       const empty = await run();
-      expect(empty.stdout).toMatch(/This backup is empty: it has no keys/);
-      expect(empty.stderr).toMatch(/THE BACKUP OF ETCD CANNOT BE USED/);
+      expect(empty.stdout).toMatch(/The backup is empty: it contains no keys/);
+      expect(empty.stderr).toMatch(/ERROR: the etcd backup is unusable/);
       expect(empty.exitCode).toBe(1);
       const control = connectControl({ endpoints: [etcd.endpoint] });
       await control.put({ key: '/registry/pods/default/a', value: new Uint8Array([1]) });
@@ -217,7 +222,7 @@ describeWithPeers(['etcd', 'etcdctl'], 'backup check with a real etcd', () => {
       for (const name of ['etcd-by-hand.db', 'etcd-old.etcdmark.db'])
         await execa(peerPath('etcdctl'), ['--endpoints', etcd.endpoint, 'snapshot', 'save', join(backups, name)]);
       const good = await run();
-      expect(good).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/✓ This backup restores in/) as string });
+      expect(good).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/✓ Backup restored in/) as string });
       expect(readdirSync(backups).filter((name) => name.endsWith('.db'))).toEqual([
         expect.stringMatching(/Z\.etcdmark\.db$/),
         'etcd-by-hand.db',

@@ -35,14 +35,14 @@ const ENDPOINT = '127.0.0.1:1';
 
 describe('before anything starts', () => {
   it.each<[string[], number, RegExp]>([
-    [[...RUN, '--snapshot', DAMAGED], 1, /damaged\.db\.gz cannot be used: its checksum does not match/],
-    [['assess', folder, '--snapshot', DAMAGED], 1, /^etcdmark: --snapshot .* checksum does not match/],
+    [[...RUN, '--snapshot', DAMAGED], 1, /cannot use --snapshot \S*damaged\.db\.gz: the checksum does not match/],
+    [['assess', folder, '--snapshot', DAMAGED], 1, /^etcdmark: cannot use --snapshot .* checksum does not match/],
     [[...GATE, '--snapshot', file('copied.db', BYTES.subarray(0, -32))], 1, /no checksum.*etcdctl snapshot save$/m],
     [[...RUN, '--snapshot', join(folder, 'missing.db')], 1, /missing\.db: no such file/],
     [[...RUN, '--snapshot', BACKUP, '--database-size', '1GB'], 2, /the backup has its own size/],
-    [[...RUN, '--snapshot', BACKUP, '--etcd', OLD_ETCD], 2, /the backup is of etcd 3\.6, and .* is 3\.5/],
+    [[...RUN, '--snapshot', BACKUP, '--etcd', OLD_ETCD], 2, /the backup is from etcd 3\.6, but .* is 3\.5/],
     [[...RUN, '--snapshot', BACKUP, '--etcd-flag=--quota-backend-bytes=70000'], 2, /no room.*a smaller backup/],
-    [[...RUN, '--snapshot', BACKUP, '--etcd-flag=-listen-client-http-urls=x'], 2, /could give other users the Secrets/],
+    [[...RUN, '--snapshot', BACKUP, '--etcd-flag=-listen-client-http-urls=x'], 2, /could expose the Secrets/],
     [[...GATE, '--snapshot', BACKUP, '--report', BACKUP, '--force'], 2, /would overwrite the input/],
     [
       ['run', 'event-flood', '--endpoints', ENDPOINT, '--snapshot', BACKUP],

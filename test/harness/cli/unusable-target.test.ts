@@ -53,9 +53,9 @@ const selfSignedServer = (): Promise<number> => {
 
 describe.each([[['run', 'event-flood']], [['assess', tmpdir(), '--profile', 'event-flood']]])('%j', (command) => {
   it.each<[string, () => Promise<number>, string, RegExp]>([
-    ['a closed port', closedPort, '', /127\.0\.0\.1:\d+ refuses connections: check that etcd is running there/],
-    ['a server that is not etcd', webServer, '', /127\.0\.0\.1:\d+ is not etcd: its \/version has no/],
-    ['TLS to a server without TLS', webServer, 'https://', /127\.0\.0\.1:\d+ does not accept TLS: write http:\/\//],
+    ['a closed port', closedPort, '', /127\.0\.0\.1:\d+ refused the connection: check that etcd is running there/],
+    ['a server that is not etcd', webServer, '', /127\.0\.0\.1:\d+ is not etcd: the \/version response has no/],
+    ['TLS to a server without TLS', webServer, 'https://', /127\.0\.0\.1:\d+ does not accept TLS: use http:\/\//],
     [
       'no TLS to a server with TLS',
       tlsServer,
@@ -66,7 +66,7 @@ describe.each([[['run', 'event-flood']], [['assess', tmpdir(), '--profile', 'eve
       'a self-signed certificate',
       selfSignedServer,
       'https://',
-      /has a certificate that no trusted CA signed \(.+\): name its CA with --cacert/,
+      /has a certificate signed by an unknown authority \(.+\): pass the CA with --cacert/,
     ],
   ])('reports it first: %s', async (_, listen, scheme, message) => {
     const endpoint = `${scheme}127.0.0.1:${await listen()}`;
@@ -79,7 +79,7 @@ describe.each([[['run', 'event-flood']], [['assess', tmpdir(), '--profile', 'eve
 
   it('reports a missing program first', async () => {
     const { exitCode, stderr } = await runCli([...command, '--etcd', '/bin/nope']);
-    expect(stderr).toMatch(/^etcdmark: cannot start \/bin\/nope: it does not exist[^\n]*\n$/);
+    expect(stderr).toMatch(/^etcdmark: cannot start \/bin\/nope: file not found[^\n]*\n$/);
     expect(exitCode).toBe(1);
   });
 
@@ -114,7 +114,7 @@ describeWithPeers(['etcd'], 'a real etcd', () => {
       certFile,
     ]);
     expect(stderr).toMatch(
-      /^etcdmark: \S+ needs a client certificate: add --cert and --key \(on a kubeadm node: .*\)\n$/,
+      /^etcdmark: \S+ requires a client certificate: add --cert and --key \(on a kubeadm node: .*\)\n$/,
     );
     expect(stderr).toContain('--cert /etc/kubernetes/pki/etcd/healthcheck-client.crt');
     expect(exitCode).toBe(1);
@@ -153,10 +153,10 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     expect(fullVolumeError(volume.path)).toBeUndefined();
     const others = join(volume.path, 'others');
     writeFileSync(others, Buffer.alloc(150 * 1024 ** 2));
-    expect(fullVolumeError(volume.path)?.message).toMatch(/^the volume ran full \(50 MiB free in .*--data-root/);
+    expect(fullVolumeError(volume.path)?.message).toMatch(/^the volume is full \(50 MiB free in .*--data-root/);
     // Members that cannot start are no riddle then.
     const target = startTarget({ kind: 'bundled', members: 1, dataRoot: volume.path }, { clock: realClock() });
-    await expect(target).rejects.toThrow('the volume ran full');
+    await expect(target).rejects.toThrow('the volume is full');
     rmSync(others);
   });
 
@@ -172,12 +172,12 @@ describe.skipIf(refusal !== undefined)(`a small volume (${refusal ?? 'can be mou
     const { exitCode, stdout, stderr } = await running;
     // No verdict on the target, which has failed requests only because of the volume.
     expect(stdout).toMatch(/^\nReport: .*\n$/);
-    expect(stderr).toMatch(/^etcdmark: the volume ran full \(.* free in .*\), and etcd needs 61 MiB/m);
+    expect(stderr).toMatch(/^etcdmark: the volume is full \(.* free in .*\), and etcd needs 61 MiB/m);
     expect(exitCode).toBe(1);
     const [stored] = readdirSync(output);
     const run = parseRun(readFileSync(join(output, stored!, 'run.json'), 'utf8'), 'run.json');
     expect(run.verdict).toBe('inconclusive');
-    expect(runHeadline(run)).toMatch(/^This load says nothing about the target, because the volume ran full/);
+    expect(runHeadline(run)).toMatch(/^This load says nothing about the target, because the volume is full/);
     expect(readdirSync(volume.path)).toEqual(['filler']);
   });
 });

@@ -43,7 +43,7 @@ describe('a link', () => {
   it('reports a port that is taken', async () => {
     const from = await link();
     await expect(startLinks({ rttMs: 1, routes: [{ from, to: from }] })).rejects.toThrow(
-      /links .* failed: .*EADDRINUSE/,
+      /peer latency proxy failed: .*EADDRINUSE/,
     );
   });
 });

@@ -27,7 +27,7 @@ it('never returns a port twice, also not in another process, nor a port in use',
   // The ports of the other process are free again, because it has ended.
   expect(await freePorts(2, from)).toHaveLength(2);
   await expect(freePorts(1, from)).rejects.toThrow(OperationError);
-  expect(elsewhere(1)).toBe(`found no free port between ${from.first} and ${from.last} in 200 attempts`);
+  expect(elsewhere(1)).toBe(`no free port found between ${from.first} and ${from.last} after 200 attempts`);
 });
 
 it('gives chosen ports in a row, and names one that is in use', async () => {
@@ -36,5 +36,5 @@ it('gives chosen ports in a row, and names one that is in use', async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(first, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
-  await expect(portsFrom(first, 1)).rejects.toThrow(`port ${first} cannot be used`);
+  await expect(portsFrom(first, 1)).rejects.toThrow(`port ${first} is not available`);
 });

@@ -77,7 +77,7 @@ describe('a released etcd', () => {
   });
 
   it('is refused if SHA256SUMS has no line for it', async () => {
-    await expect(get('9.9.6')).rejects.toThrow('SHA256SUMS has no line for etcd-v9.9.6-linux');
+    await expect(get('9.9.6')).rejects.toThrow('SHA256SUMS has no entry for etcd-v9.9.6-linux');
   });
 
   it('comes through the proxy that the variables name', async () => {
@@ -102,10 +102,10 @@ describe('a released etcd', () => {
     [
       'http',
       407,
-      /\(http_proxy is set\): the proxy answered 407, so its address lacks a valid user and password: give/,
+      /\(http_proxy is set\): the proxy returned HTTP 407 \(the proxy URL needs a valid user and password\): pass/,
     ],
-    ['https', 407, /\(https_proxy is set\): the proxy answered 407, so/],
-    ['https', 403, /the proxy answered 403: give the path/],
+    ['https', 407, /\(https_proxy is set\): the proxy returned HTTP 407 \(the proxy URL/],
+    ['https', 403, /the proxy returned HTTP 403: pass the path/],
   ])('names the answer of a proxy for %s: %i', async (scheme, status, words) => {
     const proxy = createServer((_, response) => response.writeHead(status).end());
     proxy.on('connect', (_, socket) => socket.end(`HTTP/1.1 ${status} Refused\r\n\r\n`));
@@ -125,8 +125,8 @@ describe('a released etcd', () => {
   });
 
   it('is refused if its archive is damaged or missing', async () => {
-    await expect(get('9.9.8')).rejects.toThrow('does not match SHA256SUMS: give the path of an etcd 9.9.8 binary');
-    await expect(get('9.9.7')).rejects.toThrow('SHA256SUMS answered 404: give the path of an etcd 9.9.7 binary');
+    await expect(get('9.9.8')).rejects.toThrow('does not match SHA256SUMS: pass the path to an etcd 9.9.8 binary');
+    await expect(get('9.9.7')).rejects.toThrow('SHA256SUMS returned HTTP 404: pass the path to an etcd 9.9.7 binary');
     expect(readFileSync(join(work, 'kept', '9.9.9', 'etcd'), 'utf8')).toContain('9.9.9');
     expect(readdirSync(join(work, 'kept'))).toEqual(['9.9.9']);
   });
@@ -185,7 +185,7 @@ describe('a download from an unreliable mirror', () => {
     [401, 1],
   ])('gives up on status %i after %i requests', async (code, attempts) => {
     const { outcome, requests } = await downloadAfter([status(code), status(code), status(code)]);
-    expect(outcome).toContain(`SHA256SUMS answered ${code}`);
+    expect(outcome).toContain(`SHA256SUMS returned HTTP ${code}`);
     expect(requests).toBe(attempts);
   });
 

@@ -54,14 +54,16 @@ describeWithPeers(['etcd'], 'a real etcd started here', () => {
     const cluster = await start(1);
     const [member] = cluster.members;
     process.kill(member!.pid!, 'SIGKILL');
-    await expect.poll(() => cluster.failure()).toMatch(/^member-1 .*ended: signal SIGKILL/);
+    await expect.poll(() => cluster.failure()).toMatch(/^member-1 .*exited unexpectedly: signal SIGKILL/);
     await cluster.faults!.restart('member-1');
     expect(cluster.failure()).toBeUndefined();
     expect((await httpGet(`${member!.clientUrl}/health`, 20_000)).status).toBe(200);
   });
 
   it('reports the log of a member that does not start, and leaves nothing behind', async () => {
-    await expect(start(1, ['--no-such-flag'])).rejects.toThrow(/member-1 .*ended: exit code \d+; .*no-such-flag/);
+    await expect(start(1, ['--no-such-flag'])).rejects.toThrow(
+      /member-1 .*exited unexpectedly: exit code \d+; .*no-such-flag/,
+    );
     expect(readdirSync(root)).toEqual([]);
   });
 
@@ -125,7 +127,7 @@ describe('endpoints', () => {
 
   it('that refuse connections are reported', async () => {
     await expect(use('127.0.0.1:1')).rejects.toThrow(
-      new OperationError('127.0.0.1:1 refuses connections: check that etcd is running there'),
+      new OperationError('127.0.0.1:1 refused the connection: check that etcd is running there'),
     );
   });
 
@@ -139,7 +141,7 @@ describe('endpoints', () => {
     const server = createServer(() => {});
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const { port } = server.address() as { port: number };
-    await expect(use(`127.0.0.1:${port}`, 500)).rejects.toThrow(/did not answer within 0.5 s/);
+    await expect(use(`127.0.0.1:${port}`, 500)).rejects.toThrow(/did not respond within 0.5 s/);
     server.close();
   });
 
@@ -148,7 +150,7 @@ describe('endpoints', () => {
     const server = createServer((_, response) => response.end('hello'));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const { port } = server.address() as { port: number };
-    await expect(use(`127.0.0.1:${port}`)).rejects.toThrow(/is not etcd: its \/version has no/);
+    await expect(use(`127.0.0.1:${port}`)).rejects.toThrow(/is not etcd: the \/version response has no/);
     server.close();
   });
 });

@@ -135,11 +135,11 @@ describeWithNewEtcd('an etcd in the shape of', () => {
       const text = output(await onNode(name, 'runbook', 'restore', '--snapshot', `${of(name).root}/backup.db`));
       expect(text).toContain(restore);
       expect(text).toContain(`These steps are for ${name}.`);
-      expect(text).not.toContain('guess');
+      expect(text).not.toContain('assumed');
       expect(output(await onNode(name, 'runbook', 'grow', '1-to-2', '--add', 'two=https://127.0.0.2:2380'))).toContain(
         grow,
       );
-      expect(output(await onNode(name, 'runbook', 'recover-space', '--run'))).toContain('✓ Check that a write works');
+      expect(output(await onNode(name, 'runbook', 'recover-space', '--run'))).toContain('✓ Check that writes succeed');
     });
   });
 
@@ -172,7 +172,7 @@ describeWithNewEtcd('an etcd in the shape of', () => {
     await paste((await onNode(name, 'runbook', 'renew-certificates')).stdout);
     await etcdctl(name, 'put', 'later', 'lost');
     const { stdout } = await onNode(name, 'runbook', 'restore', '--snapshot', `${of(name).root}/backup.db`);
-    const [stopped, started] = stdout.split(/^.*On every machine: start.*$/m);
+    const [stopped, started] = stdout.split(/^.*On every host: start.*$/m);
     await of(name).stop();
     await paste(stopped!);
     of(name).start();

@@ -29,7 +29,7 @@ it('gives up a host that is silent for more than a minute, but not one that stil
   wait(55);
   const sent = requests.length;
   wait(20);
-  await expect(probe).rejects.toThrow('it has not answered for 60 s: check that the host runs');
+  await expect(probe).rejects.toThrow('no response for 60 s: check that the host is up');
   wait(60);
   expect(requests.length - sent).toBeLessThanOrEqual(1);
   await agent.close();

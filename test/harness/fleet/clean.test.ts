@@ -33,7 +33,7 @@ it('fleet clean never deletes the data of etcd', async () => {
   const data = mkdtempSync(join(tmpdir(), 'etcdmark-clean-'));
   mkdirSync(join(data, 'member'));
   const { exitCode, stderr } = await runCli(['fleet', 'clean', data], { signal: AbortSignal.abort() });
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('holds data of etcd')]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('contains etcd data')]);
   expect(existsSync(join(data, 'member'))).toBe(true);
   rmSync(data, { recursive: true });
 });

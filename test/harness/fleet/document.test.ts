@@ -46,7 +46,7 @@ describe('the verdict about a fleet', () => {
     const hosts = [host('a', 12, 'pass'), host('b', 1)];
     const [b, a] = fleetOf(hosts).hosts;
     expect(b).not.toHaveProperty('warning');
-    expect(a!.warning).toContain('above 10 ms');
+    expect(a!.warning).toContain('warning limit 10 ms');
   });
 
   it('includes timeouts for the longest round trip', () => {
@@ -74,7 +74,7 @@ describe('the answer about a fleet', () => {
     const hosts = ['a', 'b', 'c'].map((name) => host(name, 1));
     const fleet = fleetDocument({ hosts, roundTrips: [], failedLinks, sharedStorage: undefined }, LIMITS);
     expect(fleet).toMatchObject({ failedLinks, writeWaits: [{ leader: 'a' }, { leader: 'b' }] });
-    expect(renderText(fleet)).toMatch(/Not all hosts reach each other.*c cannot reach a: refused\. Allow that port/s);
+    expect(renderText(fleet)).toMatch(/Some hosts cannot reach each other.*c cannot reach a: refused\. Open the port/s);
     expect(fleetOf(hosts)).not.toHaveProperty('failedLinks');
   });
 

@@ -47,8 +47,8 @@ afterEach(() => {
 it.each([
   [['--image=localhost/etcdmark:typo'], 'localhost/etcdmark:typo', /ErrImagePull.*docker tag.*docker push.*--image/],
   [['--image=etcdmark'], 'etcdmark', /ErrImagePull/],
-  [[], '', /has no image etcdmark.*docker push.*--image/],
-  [['--image=other'], '', /does not run etcdmark.*--image/],
+  [[], '', /etcdmark image is not present.*docker push.*--image/],
+  [['--image=other'], '', /failed to run etcdmark.*--image/],
 ])('with %j pulls %j, says what to do, and leaves nothing', async (flags, pulled, message) => {
   const kubectl = save('kubectl', KUBECTL);
   const pulls = save('kubectl.pulled', '');

@@ -73,7 +73,7 @@ describe('the clocks of the hosts', () => {
     expect((await generatorsOn([near.agent], 1, near.clock)).startSkewMs).toBe(2);
     const far = clockAgent('far', 0, 50);
     await expect(generatorsOn([far.agent], 1, far.clock)).rejects.toThrow(
-      /25 ms apart, because far answers only after 50/,
+      /25 ms apart \(limit 10 ms\) because the RTT to far is 50/,
     );
   });
 });

@@ -70,8 +70,8 @@ describe('probeFleet', () => {
     );
     expect(measured.hosts.map(({ probe, error }) => probe ?? error)).toEqual([
       soFar,
-      'interrupted before its turn',
-      'interrupted before its turn',
+      'interrupted before the probe started',
+      'interrupted before the probe started',
     ]);
   });
 
@@ -79,7 +79,7 @@ describe('probeFleet', () => {
     expect(await errorsOf(hosts(true))).toEqual([
       undefined,
       'No route to host',
-      'the etcd on node-2 does not answer (No route to host); repair the cluster first',
+      'etcd on node-2 is not responding (No route to host); repair the cluster first',
     ]);
   });
 });

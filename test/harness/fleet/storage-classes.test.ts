@@ -123,13 +123,13 @@ describe('the command', () => {
     ['--storage-class=a --peer-port=1', 'remove --peer-port'],
     ['--storage-class=a --profile=profiles/ci-200-jobs.yaml', 'cannot read --profile'],
     ['--storage-class=a --volume-size=8Mi', 'at least 1Gi'],
-    ['--storage-class=a --node-selector=a=b=c', 'not a selector'],
-    ['--storage-class=a,a', 'names a twice'],
-    ['--storage-class=a,', 'not the name of a StorageClass'],
-    ['--storage-class=a --plan=plan.json', 'cannot read the file of --plan'],
+    ['--storage-class=a --node-selector=a=b=c', 'not a valid selector'],
+    ['--storage-class=a,a', 'lists a twice'],
+    ['--storage-class=a,', 'not a valid StorageClass name'],
+    ['--storage-class=a --plan=plan.json', 'cannot read the --plan file'],
     ['--storage-class=a --require-mount', 'remove --require-mount'],
     ['--volume-size=8Gi', 'add --storage-class'],
-    ['--storage-class=a --kubernetes=false', 'needs --kubernetes'],
+    ['--storage-class=a --kubernetes=false', 'requires --kubernetes'],
   ])('refuses %s', async (words, text) => {
     const start = PRINT.filter((word) => !words.includes(`${word}=`));
     const { exitCode, stderr } = await runCli([...start, ...words.split(' ')]);
@@ -159,11 +159,11 @@ describe('a claim that stays Pending', () => {
     ['ask your administrator', true, { claimEvents: [UNKNOWN], knownClasses: undefined }],
     ['exceeded quota: q', true, { podEvents: [quota] }],
     ['no provisioner', true, { claimEvents: [event('ProvisioningFailed', 'no volume plugin matched name: x')] }],
-    ['no free volume of 8Gi', true, { podEvents: [event('FailedScheduling', noVolume)] }],
+    ['no available 8Gi volume', true, { podEvents: [event('FailedScheduling', noVolume)] }],
     ['Insufficient cpu', false, { podEvents: [event('FailedScheduling', `${noVolume}, 1 Insufficient cpu`)] }],
     ['provisioner ebs.csi.aws.com', false, { claimEvents: [EXTERNAL] }],
-    ['fails (throttled)', false, { claimEvents: [EXTERNAL, event('ProvisioningFailed', 'throttled')] }],
-    ['does not start (no device)', false, { isScheduled: true, podEvents: [event('FailedMount', 'no device')] }],
+    ['failed (throttled)', false, { claimEvents: [EXTERNAL, event('ProvisioningFailed', 'throttled')] }],
+    ['is not starting (no device)', false, { isScheduled: true, podEvents: [event('FailedMount', 'no device')] }],
   ])('says "%s", which is final: %s', (text, isFinal, changes) => {
     expect(reasonOf(changes)).toEqual({ text: expect.stringContaining(text) as string, isFinal });
   });
@@ -248,12 +248,12 @@ describe('measuring classes', () => {
     });
     const text = await render(parseResult(JSON.stringify(fleet), 'result'), 'markdown');
     for (const part of [
-      'Use fast. Do not use slow. Inconclusive: csi and nope.',
+      'Recommended: fast. Failed: slow. Inconclusive: csi and nope.',
       'use one of fast',
-      'has made no volume',
+      'has not created a volume',
     ])
       expect(text).toContain(part);
-    expect(text).not.toMatch(/as leader|round trip|heartbeat|Left in the cluster/i);
+    expect(text).not.toMatch(/as leader|round trip|peer RTT|heartbeat|Leftover resources/i);
   });
 
   it('recommends no class that did not pass', async () => {
@@ -266,8 +266,8 @@ describe('measuring classes', () => {
       const { steps, fleet } = await measure(['fast', 'slow'], { policy: 'Retain', interruptAt });
       expect(steps).toEqual(['create fast', 'delete fast']);
       expect(fleet.hosts).toMatchObject([
-        { leftover: { text: expect.stringContaining('pv-1 stays') as string } },
-        { error: 'interrupted before its turn' },
+        { leftover: { text: expect.stringContaining('pv-1 was kept') as string } },
+        { error: 'interrupted before the probe started' },
       ]);
     },
   );

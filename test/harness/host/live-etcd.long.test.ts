@@ -78,7 +78,9 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
       await succeeds(sandbox.run(`${RUN} --data-root a --dry-run`));
       const gate = 'etcdmark gate --baseline 127.0.0.1:2379 --candidate "bundled data-root=a" --rules missing.yaml';
       expect((await sandbox.run(gate)).stderr).toContain('missing.yaml');
-      expect((await sandbox.run('etcdmark backup check missing.db --data-root a')).stderr).toContain('To spare it');
+      expect((await sandbox.run('etcdmark backup check missing.db --data-root a')).stderr).toContain(
+        'The restore may slow etcd down',
+      );
       const assess = 'etcdmark assess a --profile event-flood --duration 1s --probe-duration 1s --members 1 --json';
       const { stdout } = await sandbox.run(`${assess} --live-etcd-at-risk`);
       expect(stdout).toContain('open on this disk');
@@ -130,9 +132,9 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
       it('if it has a network of its own, or is not visible', async () => {
         await startInContainer('--net');
         for (const prefix of ['', UNPRIVILEGED])
-          expect((await liveEtcdAt('a', prefix))?.unreadable).toBe('it runs in another network namespace');
+          expect((await liveEtcdAt('a', prefix))?.unreadable).toBe('etcd runs in another network namespace');
         const unseen = await liveEtcdAt('a', 'unshare --pid --fork --mount-proc');
-        expect(unseen).toMatchObject({ pacedToPerS: 30, unreadable: 'its process is not visible from here' });
+        expect(unseen).toMatchObject({ pacedToPerS: 30, unreadable: 'the etcd process is not visible' });
         expect(await connections()).toBe('');
       });
 
@@ -140,7 +142,9 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
         const settings = 'printf "data-dir: $S/a/etcd\\nlisten-client-urls: http://127.0.0.1:2399\\n" > config';
         await startEtcd(`${settings}; exec $etcd --config-file=config`);
         await succeeds(sandbox.run('sed -i s/2399/2379/ config'));
-        expect((await liveEtcdAt('a'))?.unreadable).toBe('it listens on none of the TCP addresses in its settings');
+        expect((await liveEtcdAt('a'))?.unreadable).toBe(
+          'etcd is not listening on any of its configured TCP addresses',
+        );
         expect(await connections()).toBe('');
       });
     });

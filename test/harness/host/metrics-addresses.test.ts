@@ -57,12 +57,12 @@ describe('the addresses of a running etcd’s metrics', () => {
   });
 
   it('are not guessed if the process is not visible', () => {
-    expect(urls({}, { evidence: '/var/lib/etcd/member contains a WAL' })).toBe('its process is not visible from here');
+    expect(urls({}, { evidence: '/var/lib/etcd/member contains a WAL' })).toBe('the etcd process is not visible');
   });
 
   it('never lead to another machine, whatever a process claims', () => {
     const args = ['etcd', '--listen-client-urls=https://192.0.2.7:2379,file:///etc/passwd,nonsense'];
-    expect(urls({ '/proc/9/cmdline': args.join('\0') })).toMatch(/^it listens on none/);
+    expect(urls({ '/proc/9/cmdline': args.join('\0') })).toMatch(/^etcd is not listening on any/);
   });
 
   const [ANY_6, LOOPBACK_6] = ['0'.repeat(32), `${'0'.repeat(24)}01000000`];
@@ -82,14 +82,18 @@ describe('the addresses of a running etcd’s metrics', () => {
 
   it.each([
     ['those that it was told, without the default', {}, ['http://127.0.0.1:2381']],
-    ['none without a flag', { '/proc/9/cmdline': 'etcd\0' }, 'it takes root to see where it listens'],
-    ['none of a third user', { '/proc/9/status': 'Uid:\t7\t7\t7\t7\n' }, 'it takes root to see where it listens'],
+    ['none without a flag', { '/proc/9/cmdline': 'etcd\0' }, 'finding the etcd listen address requires root'],
+    [
+      'none of a third user',
+      { '/proc/9/status': 'Uid:\t7\t7\t7\t7\n' },
+      'finding the etcd listen address requires root',
+    ],
     [
       'none in a pod',
       { '/proc/self/net/tcp': listenerLine(2381, { inode: 7 }) },
-      'it runs in another network namespace',
+      'etcd runs in another network namespace',
     ],
-    ['none after its end', { '/proc/9/cmdline': '' }, 'its process has ended'],
+    ['none after its end', { '/proc/9/cmdline': '' }, 'the etcd process has exited'],
   ])('of another user are %s', (_, changed, expected) => {
     const tree = recordedTree({ files: { ...UNREADABLE_ETCD.files, ...changed }, links: {} });
     expect(urlsOrReason(metricsAddresses(tree, process9))).toEqual(expected);

@@ -37,7 +37,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'the runbooks for kubeadm', () =>
       const revision = async (): Promise<number> => Number(/"revision":(\d+)/.exec(await etcdctl('get a -w json'))![1]);
       const paste = async (...args: string[]): Promise<void> => {
         const steps = (await print(...args, '--distribution', 'kubeadm')).split('\n\n');
-        const here = steps.filter((step) => !step.includes('if they still run')).join('\n');
+        const here = steps.filter((step) => !step.includes('if still running')).join('\n');
         await shell(TOOLS + here.replaceAll('/etc/kubernetes', root));
         await expect.poll(() => readFileSync(`${root}/running`, 'utf8')).toBe(pod);
         expect(await etcdctl('get a --print-value-only')).toMatch(/kept$/);
@@ -61,7 +61,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'the runbooks for kubeadm', () =>
           expect((await revision()) > before).toBe(!target.version.startsWith('3.4'));
         }
         const wrong = await print('restore', '--snapshot', `${root}/saved.db`, '--wal-dir', `${root}/manifests`);
-        expect(await shell(wrong)).toContain('holds more than a WAL');
+        expect(await shell(wrong)).toContain('contains files other than the WAL');
         expect(manifestIn(root)).toBe(pod);
       } finally {
         end.abort();

@@ -35,7 +35,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'pasted runbooks', () => {
 
       // The program stays the same: what is tried is the order of the steps.
       await paste(await print('upgrade', '--to', target.version.replace(/\d+$/, '99')), (step) => {
-        const name = /On the machine of (\S+): stop it/.exec(step)?.[1];
+        const name = /On (\S+): stop etcd/.exec(step)?.[1];
         return name !== undefined && target.faults!.restart(name);
       });
       await expectHealthy();
@@ -44,12 +44,10 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'pasted runbooks', () => {
       await etcdctl(`snapshot save 'back up.db'`);
       await etcdctl('put a later');
       const restore = await print('restore', '--snapshot', `${root}/back up.db`);
-      expect(restore).toContain(`Returns to revision ${saved},`);
+      expect(restore).toContain(`Recovers to revision ${saved},`);
       await paste(restore, (step) => {
-        if (step.includes('On every machine: stop')) return Promise.all(names.map(kill));
-        return (
-          step.includes('On every machine: start') && Promise.all(names.map((name) => target.faults!.restart(name)))
-        );
+        if (step.includes('On every host: stop')) return Promise.all(names.map(kill));
+        return step.includes('On every host: start') && Promise.all(names.map((name) => target.faults!.restart(name)));
       });
       await expectHealthy();
       expect((await revision()) > 1e9).toBe(!target.version.startsWith('3.4'));
@@ -64,9 +62,9 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'pasted runbooks', () => {
       // The silent endpoints belong to members that the survivor names.
       expect(await findMembers(target.connection, hostTree())).toHaveLength(size);
       const lostQuorum = await print('lost-quorum', '--member', names[0]!);
-      expect(lostQuorum).toContain(`Returns to revision ${last}, the last that ${names[0]} has`);
+      expect(lostQuorum).toContain(`Recovers to revision ${last}, the latest on ${names[0]}.`);
       await paste(lostQuorum, (step) => {
-        const name = /On the machine of ([^\s,:]+).*: stop etcd/.exec(step)?.[1];
+        const name = /On ([^\s,:]+).*: stop etcd/.exec(step)?.[1];
         return name !== undefined && target.faults!.terminate(name);
       });
       await expectHealthy(1);

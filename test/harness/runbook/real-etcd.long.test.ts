@@ -18,7 +18,7 @@ async function run({ target, root, start }: Operator, name: string, details: Par
   const cluster = await readCluster(connection, {}, { dataDirectory: `${root}/new-{name}` });
   const onLine = (line: string): void => {
     lines.push(line);
-    if (line.includes('etcdmark waits for it')) start(line.split('\n')[1]!);
+    if (line.includes('etcdmark is waiting for you to run')) start(line.split('\n')[1]!);
   };
   const runbook = runbookToRun(name, cluster, { add: [], token: 'test', ...details });
   await runSteps(runbook, { connection, cluster, clock: realClock(), signal: AbortSignal.timeout(200_000), onLine });
@@ -38,7 +38,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
         Promise.all(names.map(async (name) => ({ name, peerUrl: await newPeerUrl() })));
       const load = new WriteLoad(() => target.endpoints, 4);
       try {
-        expect((await run(operator, 'recover-space')).at(-1)).toBe('✓ Check that a write works');
+        expect((await run(operator, 'recover-space')).at(-1)).toBe('✓ Check that writes succeed');
         expect((await run(operator, 'defragment')).filter((line) => line.includes('Defragment'))).toHaveLength(3);
         await run(operator, 'grow', { to: '3-to-5', add: await added('e4', 'e5') });
         await operator.kill('e5');
@@ -62,7 +62,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
       const { target, control } = operator;
       const { header } = await control.put({ key: 'a', value: Buffer.from('b') });
       await control.compact({ revision: header!.revision, physical: true });
-      expect((await run(operator, 'recover-space')).at(-1)).toBe('✓ Check that a write works');
+      expect((await run(operator, 'recover-space')).at(-1)).toBe('✓ Check that writes succeed');
 
       await operator.kill('member-3');
       const interruption = new AbortController();
@@ -73,11 +73,11 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
       interruption.abort();
       const { stdout, stderr, exitCode } = await first;
       expect(stderr).toMatch(
-        /interrupted.* 2 voters \(member-1, member-2\) and a learner at .* grow 2-to-3 --add member-3=/,
+        /interrupted.* 2 voting members \(member-1, member-2\) and a learner at .* grow 2-to-3 --add member-3=/,
       );
-      expect(stdout).toMatch(/These steps remain.*etcd --name=member-3.*member promote/s);
+      expect(stdout).toMatch(/Remaining steps.*etcd --name=member-3.*member promote/s);
       expect(exitCode).toBe(130);
-      expect((await run(operator, 'replace-member')).join('\n')).not.toMatch(/Remove|to the list/);
+      expect((await run(operator, 'replace-member')).join('\n')).not.toMatch(/Remove|as a learner/);
       expect(await voters(operator)).toEqual(['member-1', 'member-2', 'member-3']);
     }));
 
@@ -92,7 +92,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
       await expect(shell(printedBefore)).rejects.toThrow('alarm:CORRUPT');
       expect((await control.alarm({})).alarms).toHaveLength(1);
       const text = await print('replace-member', '--member', 'member-3', '--data-dir', `${root}/new`);
-      await paste(text, (step) => step.includes('start it') && operator.kill('member-3'));
+      await paste(text, (step) => step.includes('then start etcd') && operator.kill('member-3'));
       expect((await control.alarm({})).alarms).toEqual([]);
       expect(await voters(operator)).toEqual(['member-1', 'member-2', 'member-3']);
     }));
@@ -110,7 +110,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
       const users = [[], ['--user', 'root:secret']];
       // One command after the other: loading the modules of one blocks this process while the other waits for an answer.
       for (const text of await Promise.all(users.map((user) => print('lost-quorum', ...user)))) {
-        expect(text).toMatch(/the last that member-1 has.*lost for good: member-2, member-3/s);
+        expect(text).toMatch(/the latest on member-1.*permanently lost: member-2, member-3/s);
       }
       const diagnose = ['diagnose', '--for', '10s', '--endpoints', target.endpoints[0]!];
       for (const { stdout, exitCode } of await Promise.all(users.map((user) => runCli([...diagnose, ...user])))) {

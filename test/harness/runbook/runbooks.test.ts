@@ -57,7 +57,7 @@ describe('a runbook', () => {
     expect(text).toContain('compact --physical 4711');
     const order = [...text.matchAll(/--endpoints=https:\/\/10\.0\.0\.(\d):2379 defrag/g)].map(([, i]) => i);
     expect(order).toEqual(['2', '3', '1']);
-    expect(text).toContain('It answers nothing for about 2 s to 4 s');
+    expect(text).toContain('which blocks it for about 2 s to 4 s');
     expect(text).toContain(`export ETCDCTL_CACERT=${PKI}/ca.crt`);
   });
 
@@ -80,21 +80,21 @@ describe('a runbook', () => {
     const text = textOf('grow', { to: '3-to-5', add });
     expect(text.match(/ --learner &&/g)).toHaveLength(2);
     expect(text).toContain('--listen-client-urls=https://10.0.0.5:2379');
-    expect(() => textOf('grow', { to: '5-to-7', add })).toThrow('write, for example, grow 3-to-5');
+    expect(() => textOf('grow', { to: '5-to-7', add })).toThrow('use a size such as grow 3-to-5');
     expect(() => textOf('grow', { to: '3-to-5' })).toThrow('--add etcd-4=');
   });
 
   it('returns to the revision of the backup, with the tool that can restore it', () => {
     const snapshot = { path: "/backups/monday's.db", revision: 4_000 };
     const text = textOf('restore', { snapshot });
-    expect(text).toContain('Returns to revision 4000');
-    expect(text).toContain('711 later changes are lost');
+    expect(text).toContain('Recovers to revision 4000');
+    expect(text).toContain('711 later changes will be lost');
     expect(text).toContain(`etcdutl snapshot restore '/backups/monday'\\''s.db'`);
     expect(textOf('restore', { snapshot }, { ...cluster(), version: '3.5.35' })).toContain(
       '--bump-revision=1000000711 --mark-compacted',
     );
     expect(textOf('restore', { snapshot }, { ...cluster(), version: '3.4.23' })).toMatch(
-      /restart all of them.*etcdctl snapshot restore/s,
+      /Restart all clients.*etcdctl snapshot restore/s,
     );
   });
 
@@ -106,7 +106,7 @@ describe('a runbook', () => {
     const { stdout, exitCode } = await runCli(args);
     rmSync(folder, { recursive: true });
     expect(exitCode).toBe(0);
-    expect(stdout).toContain('Returns to revision 125');
+    expect(stdout).toContain('Recovers to revision 125');
     expect(stdout).toMatch(/snapshot restore \S+backup\.db --name=\S+ --initial-cluster=\S+=http/);
   });
 
@@ -116,26 +116,26 @@ describe('a runbook', () => {
   });
 
   it('upgrades one minor version at a time', () => {
-    expect(textOf('upgrade', { to: '3.6.16' })).toContain('From 3.5.21 to 3.6.16');
+    expect(textOf('upgrade', { to: '3.6.16' })).toContain('from 3.5.21 to 3.6.16');
     expect(textOf('upgrade', { to: '3.6.16' })).toMatch(
-      /Let etcd-2 lead\n.*move-leader a2\n\n.*On the machine of etcd-1: stop/,
+      /Transfer leadership to etcd-2\n.*move-leader a2\n\n.*On etcd-1: stop/,
     );
-    expect(() => textOf('upgrade', { to: '3.7.0' })).toThrow('3.6 next');
-    expect(() => textOf('upgrade', { to: '3.5.21' })).toThrow('run etcd 3.5.21 already');
+    expect(() => textOf('upgrade', { to: '3.7.0' })).toThrow('the next upgrade for etcd 3.5.21 is 3.6');
+    expect(() => textOf('upgrade', { to: '3.5.21' })).toThrow('already run etcd 3.5.21');
   });
 
   it.each([1, 2, 3])('warns of the outage in an upgrade of %d members', (size) => {
     const text = textOf('upgrade', {}, cluster(...cluster().members.slice(0, size)));
-    expect([text.includes('outage'), text.includes('all the time')]).toEqual([size < 3, size === 3]);
+    expect([text.includes('outage'), text.includes('stays available')]).toEqual([size < 3, size === 3]);
   });
 
   it('counts no jump as changes, and warns if the present revision is unknown', () => {
     const snapshot = { path: 'b.db', revision: 2 };
     const restored = cluster(member(1, { status: { ...member(1).status!, revision: 1_000_000_053 } }));
     expect(textOf('restore', { snapshot }, restored)).toMatch(
-      /all later changes are lost.*--bump-revision=2000000051/s,
+      /all later changes will be lost.*--bump-revision=2000000051/s,
     );
-    expect(textOf('restore', { snapshot }, cluster(silent(1)))).toContain('The present revision is unknown');
+    expect(textOf('restore', { snapshot }, cluster(silent(1)))).toContain('The current revision is unknown');
   });
 
   describe.each(['k3s', 'rke2', 'openshift', 'talos', 'kubespray'] as const)('for %s', (distribution) => {
@@ -147,7 +147,7 @@ describe('a runbook', () => {
           distribution,
         };
         const text = textOf(name, {}, state);
-        expect(text).toMatch(/etcd-1 \(ID a1\): revision 4711.*etcd-3 \(ID a3\): does not answer/s);
+        expect(text).toMatch(/etcd-1 \(ID a1\): revision 4711.*etcd-3 \(ID a3\): unreachable/s);
         const { stdout } = await runCli([
           'runbook',
           name,
@@ -156,7 +156,7 @@ describe('a runbook', () => {
           '--endpoints',
           `127.0.0.1:${await freePort()}`,
         ]);
-        expect(stdout).toContain('state of the cluster is unknown');
+        expect(stdout).toContain('cluster state is unknown');
         for (const one of [text, stdout]) {
           expect(one).toMatch(/Follow the procedure.*https:/);
           expect(one).not.toMatch(/^[^#\n]/m);
@@ -165,7 +165,7 @@ describe('a runbook', () => {
     );
 
     it('is refused for a quorum that is not lost', () => {
-      expect(() => textOf('lost-quorum', {}, { ...cluster(), distribution })).toThrow('is a majority');
+      expect(() => textOf('lost-quorum', {}, { ...cluster(), distribution })).toThrow('still has quorum');
     });
   });
 
@@ -178,14 +178,14 @@ describe('a runbook', () => {
 
   it('says which directory is a guess, and takes a given one', () => {
     const snapshot = { path: 'b.db', revision: 1 };
-    expect(textOf('restore', { snapshot })).toMatch(/\/var\/lib\/etcd is a guess\.\n(#.*\n)*ls -d \S+member\/snap/);
+    expect(textOf('restore', { snapshot })).toMatch(/assumed to be \/var\/lib\/etcd\.\n(#.*\n)*ls -d \S+member\/snap/);
     const text = textOf(
       'restore',
       { snapshot },
       { ...cluster(), distribution: 'systemd', given: { dataDirectory: '/d/{name}' } },
     );
     expect(text).toContain('mv /d/etcd-2/restored-1/member /d/etcd-2/member');
-    expect(text).not.toMatch(/guess|\/var\/lib/);
+    expect(text).not.toMatch(/assumed|\/var\/lib/);
   });
 
   it('removes both lost members of five before it adds one', () => {
@@ -195,15 +195,13 @@ describe('a runbook', () => {
 
   it('replaces no healthy member while another is lost', () => {
     expect(() => textOf('replace-member', { member: 'etcd-2' }, cluster(member(1), member(2), silent(3)))).toThrow(
-      'etcd-3 does not answer: repair or replace it first',
+      'etcd-3 is unreachable: repair or replace it first',
     );
   });
 
   it('stops the other survivor of five first, and counts no learner towards the majority', () => {
     const text = textOf('lost-quorum', {}, cluster(member(1), member(2), silent(3), silent(4), silent(5)));
-    expect(text).toMatch(
-      /lost for good: etcd-3, etcd-4, etcd-5\..*1\. On the machine of etcd-2, which still answers: stop/s,
-    );
+    expect(text).toMatch(/permanently lost: etcd-3, etcd-4, etcd-5\..*1\. On etcd-2, which is still running: stop/s);
     expect(textOf('lost-quorum', {}, cluster(member(1), silent(2), member(3, { isLearner: true })))).toContain(
       '--force-new-cluster',
     );
@@ -211,7 +209,7 @@ describe('a runbook', () => {
 
   it('does not take members for lost that only this machine cannot reach', () => {
     const state = { ...cluster(member(1), silent(2), silent(3)), hasQuorum: true };
-    expect(() => textOf('lost-quorum', {}, state)).toThrow('the cluster has its quorum');
+    expect(() => textOf('lost-quorum', {}, state)).toThrow('the cluster has quorum');
   });
 
   it('grows on from where it stopped', () => {
@@ -241,15 +239,15 @@ describe('a runbook', () => {
       ...cluster(member(1, { status: { ...member(1).status!, version } })),
       experimentalFlags: ['--experimental-initial-corrupt-check'],
     });
-    expect(() => textOf('upgrade', {}, running('3.6.9'))).toThrow('3.7 needs 3.6.11');
+    expect(() => textOf('upgrade', {}, running('3.6.9'))).toThrow('3.7 requires 3.6.11');
     expect(textOf('upgrade', {}, running('3.6.11'))).toContain(
-      'Found on this machine: --experimental-initial-corrupt-check',
+      'Found on this host: --experimental-initial-corrupt-check',
     );
   });
 
   it('changes no members with --run where the distribution manages them', () => {
     const k3s = { ...cluster(member(1), member(2), silent(3)), distribution: 'k3s' } as const;
-    expect(() => runbookToRun('replace-member', k3s, DETAILS)).toThrow('k3s manages its members itself');
+    expect(() => runbookToRun('replace-member', k3s, DETAILS)).toThrow('k3s manages etcd membership itself');
   });
 
   it.each(DISTRIBUTION_IDS)('for %s has no line that a hostile name of a member can add to', (distribution) => {

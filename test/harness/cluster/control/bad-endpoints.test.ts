@@ -46,13 +46,13 @@ describe('an unusable endpoint', () => {
   it('refuses', async () => {
     const endpoint = `127.0.0.1:${await freePort()}`;
     const error = await failure({ endpoints: [endpoint] });
-    expect(error.message).toBe(`${endpoint} refuses the connection: no server listens there`);
+    expect(error.message).toBe(`${endpoint} refused the connection: check that etcd is running there`);
     expect([error.problem, error.unsent]).toEqual(['refused', true]);
   });
 
   it('has no socket file', async () => {
     const error = await failure({ endpoints: ['unix:///nowhere/etcd.sock'] });
-    expect(error.message).toBe('unix:///nowhere/etcd.sock does not exist: there is no such socket file');
+    expect(error.message).toBe('unix:///nowhere/etcd.sock does not exist: check the socket path');
   });
 
   it('has an unknown host name', async () => {
@@ -64,7 +64,7 @@ describe('an unusable endpoint', () => {
       failure({ endpoints: [endpoint], dialTimeoutMs: SHORT_DIAL_MS }),
     );
     expect(error.problem).toBe('silent');
-    expect(error.message).toContain(`does not answer within ${SHORT_DIAL_MS} ms`);
+    expect(error.message).toContain(`did not respond within ${SHORT_DIAL_MS} ms`);
   });
 
   it('does not answer a TLS handshake, and no connection to it stays open', async () => {
@@ -75,9 +75,7 @@ describe('an unusable endpoint', () => {
     });
     await listening(server, async (endpoint) => {
       const error = await failure({ endpoints: [`https://${endpoint}`], tls: {}, dialTimeoutMs: SHORT_DIAL_MS });
-      expect(error.message).toContain(
-        'does not answer a TLS handshake in time: to wait longer, set ETCDCTL_DIAL_TIMEOUT',
-      );
+      expect(error.message).toContain('the TLS handshake timed out: to wait longer, set ETCDCTL_DIAL_TIMEOUT');
       await expect.poll(() => open.size).toBe(0);
     });
   });
@@ -92,7 +90,7 @@ describe('an unusable endpoint', () => {
     const error = await listening(server, (endpoint) => failure({ endpoints: [endpoint] }));
     expect([error.problem, error.message.split(' ').slice(1).join(' ')]).toEqual([
       'not-etcd',
-      'answers with HTTP/1 instead of gRPC: it is not an etcd client port',
+      'is not an etcd client port: it responded with HTTP/1 instead of gRPC',
     ]);
   });
 
@@ -111,7 +109,7 @@ describe('an unusable endpoint', () => {
     const error = await failure({ endpoints: [`127.0.0.1:${port}`] });
     server.forceShutdown();
     expect(error.problem).toBe('not-etcd');
-    expect(error.message).toContain('does not know /etcdserverpb.Maintenance/Status');
+    expect(error.message).toContain('does not implement /etcdserverpb.Maintenance/Status');
   });
 
   it('does not accept TLS', async () => {
@@ -124,7 +122,7 @@ describe('an unusable endpoint', () => {
     const [a, b] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
     const client = connectControl({ endpoints: [a, b], ...PATIENT });
     await expect(client.status({})).rejects.toThrow(
-      `no endpoint can be reached: ${a} refuses the connection: no server listens there; ${b} refuses`,
+      `no endpoint is reachable: ${a} refused the connection: check that etcd is running there; ${b} refused`,
     );
     client.close();
   });

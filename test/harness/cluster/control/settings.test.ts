@@ -85,8 +85,8 @@ describe('settings', () => {
   });
 
   it('need a key for a certificate, and a password for a user', () => {
-    expect(() => controlOptions({ cert: '/c' })).toThrow('--cert needs --key');
-    expect(() => controlOptions({ key: '/k' })).toThrow('--key needs --cert');
+    expect(() => controlOptions({ cert: '/c' })).toThrow('--cert requires --key');
+    expect(() => controlOptions({ key: '/k' })).toThrow('--key requires --cert');
     expect(() => controlOptions({ user: 'root' })).toThrow('name:password');
     expect(controlOptions({ user: 'root:a:b' }).user).toEqual({ name: 'root', password: 'a:b' });
     expect(controlOptions({ user: 'ro:ot', password: 'a:b' }).user).toEqual({ name: 'ro:ot', password: 'a:b' });

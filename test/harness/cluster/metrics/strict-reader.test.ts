@@ -44,7 +44,7 @@ it.each([
   'other 1 has_leader 0',
   '# TYPE has_leader gauge has_leader 0',
 ])('refuses and shows %j', (line) => {
-  expect(() => newReader().read(line)).toThrow(/^f is damaged/);
+  expect(() => newReader().read(line)).toThrow(/^f is malformed/);
   expect(() => newReader().read(line)).toThrow(line.replace('\0', ''));
 });
 
