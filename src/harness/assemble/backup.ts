@@ -1,10 +1,10 @@
-/** Makes the stored result of `backup check` from what was found in the files. */
+/** Builds the result document of `backup check`. */
 import { type BackupEvidence, judgeBackup } from '../judge/index.ts';
 import type { BackupDocument } from '../results/documents.ts';
 import { worstVerdict } from '../results/run/index.ts';
 import { wordedBackup } from '../wording/backup.ts';
 
-/** A backup fails if it has fewer keys than `minShare` of the largest other one. */
+/** A backup fails if its key count is below `minShare` of the largest other backup's. */
 export function backupResult(all: Record<'previous' | 'beside', BackupEvidence[]>, minShare: number): BackupDocument {
   const files = all.beside.map((one) => ({
     file: one.file,

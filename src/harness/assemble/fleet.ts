@@ -1,4 +1,4 @@
-/** Makes the stored result of `fleet probe` from what was measured and judged. */
+/** Builds the result document of `fleet probe`. */
 import { definedOf } from '../../common/base/defined.ts';
 import { judgedLatency } from '../judge/disk/stored.ts';
 import { hostVerdict, judgeFleet } from '../judge/index.ts';
@@ -9,7 +9,7 @@ import { sum } from '../results/stats/index.ts';
 import { peerTimeouts } from './advice.ts';
 
 export interface FleetLimits {
-  /** A disk within its budget gets a warning if its p99 is above this. */
+  /** A passing disk gets a warning if its WAL fsync p99 exceeds this value. */
   readonly warnAboveMs: number;
   readonly accepted: boolean;
 }
@@ -35,7 +35,7 @@ export function fleetDocument(measurement: FleetMeasurement, limits: FleetLimits
   };
 }
 
-/** Classes are alternatives, not members of one cluster: nothing is said about them together. */
+/** StorageClasses are alternatives, not members of one cluster, so the cluster-wide fields stay empty. */
 export function classesDocument(classes: readonly MeasuredHost[], requestedBytes: number, limits: FleetLimits): Fleet {
   const ranked = ranking(classes, limits);
   const recommended = ranked.hosts.find(({ verdict }) => verdict === 'pass')?.host;
@@ -59,7 +59,7 @@ function ranking(
     verdict: hostVerdict(host),
     ...definedOf({ warning: host.probe && warningOf(host.probe, warnAboveMs) }),
   }));
-  // An interrupted probe can have missed a worse fault than the one that the user accepts.
+  // An interrupted probe may have missed a worse failure than the one that the user accepts.
   const mayAccept = accepted && !hosts.some(({ probe }) => probe?.partial);
   return { schemaVersion: 1, kind: 'fleet', ...judgeFleet(hosts, mayAccept), hosts: judged.sort(bestFirst) };
 }
@@ -87,13 +87,13 @@ function isBetween(a: string, b: string): (link: Pick<RoundTrip, 'from' | 'to'>)
   return ({ from, to }) => (from === a && to === b) || (from === b && to === a);
 }
 
-/** The mean round trip between two members, in whichever direction it was measured; 0 if it was not. */
+/** Mean RTT between two members over the measured directions, or 0 if neither was measured. */
 function rttBetween(rtts: readonly MemberRtt[], a: string, b: string): number {
   const found = rtts.filter(isBetween(a, b));
   return found.length === 0 ? 0 : sum(found, ({ meanMs }) => meanMs) / found.length;
 }
 
-/** A request counts, or the time to connect if there was no answer: each takes one round trip. */
+/** Uses the request latency, or the connect time if no request was answered. Both take one round trip. */
 function memberRtt({ from, to, peer: { requestMs, connectMs } }: RoundTrip): MemberRtt[] {
   const latency = isMeasured(requestMs) ? requestMs : connectMs;
   if (!isMeasured(latency)) return [];

@@ -1,4 +1,4 @@
-/** A backup that members begin with: checked before anything starts, and made fit for a load once they run. */
+/** Validates a backup for `--snapshot`, and prepares the restored members for a workload. */
 import { execFile } from 'node:child_process';
 import { ApiError, AlarmAction, AlarmType } from '../../common/api/index.ts';
 import { Reader } from '../../common/api/protobuf.ts';
@@ -13,21 +13,26 @@ import { restoreTool } from './start.ts';
 import { NotUnpacked, withUnpacked } from './unpack.ts';
 
 export interface Backup extends Scan {
-  /** The plain database. */
+  /** Path to the uncompressed database. */
   readonly path: string;
-  /** That of the cluster which it was saved from: `3.5`. */
+  /** Version of the source cluster, such as `3.5`. */
   readonly version: string | undefined;
   readonly hasNoSpaceAlarm: boolean;
   readonly shortLeases: readonly bigint[];
 }
 
 /**
- * Nobody renews the leases of a copy, and a restore starts their time anew. Shorter ones would delete their keys in the middle of a load.
- * Longer ones are those of events, which expire in production too. Source: assumed; kube-apiserver's --event-ttl is an hour.
+ * Nothing renews the leases of a restored copy, and a restore resets their TTLs. Leases shorter than this would expire
+ * and delete their keys during the workload. Longer leases belong to events, which also expire in production.
+ *
+ * Source: assumed; kube-apiserver's --event-ttl is one hour.
  */
 const SHORT_LEASE_S = 600;
 
-/** Calls `use` with the checked backup, and removes an unpacked copy afterwards. Rejects with OperationError if it is not whole. */
+/**
+ * Calls `use` with the validated backup, then removes any decompressed copy. Rejects with OperationError if the backup
+ * is corrupt.
+ */
 export async function withBackup<T>(
   file: string,
   options: { readonly signal: AbortSignal; readonly dataRoot: string | undefined },
@@ -47,7 +52,7 @@ async function checked(path: string, signal: AbortSignal): Promise<Backup> {
     const scan = await scanBackup(file, { signal, withoutChecksum: SAVE_IT });
     if (scan.revision === 0) throw new BoltDamage('the backup contains no keys');
     const bolt = readBolt(file);
-    // Source of these buckets: etcd, server/storage/schema. The key of an alarm is an AlarmMember, whose second field is its type.
+    // Bucket source: etcd, server/storage/schema. An alarm's key is an AlarmMember, whose field 2 is the alarm type.
     const alarms = Array.from(bolt.entries('alarm'), ({ key }) => Number(fieldsOf(key).get(2)));
     if (alarms.includes(AlarmType.CORRUPT)) {
       throw new BoltDamage('the backup was taken during a CORRUPT alarm; use an earlier backup');
@@ -66,7 +71,7 @@ function versionIn(bolt: BoltReader): string | undefined {
   return undefined;
 }
 
-/** The first field of a lease is its id, and the second its TTL. */
+/** In a stored lease, field 1 is the ID and field 2 is the TTL. */
 function shortLeasesIn(bolt: BoltReader): bigint[] {
   const ids: bigint[] = [];
   for (const { value } of bolt.entries('lease')) {
@@ -76,7 +81,7 @@ function shortLeasesIn(bolt: BoltReader): bigint[] {
   return ids;
 }
 
-/** Of a protobuf message that has only whole numbers. */
+/** Decodes the varint fields of a protobuf message. */
 function fieldsOf(message: Uint8Array): Map<number, bigint> {
   const fields = new Map<number, bigint>();
   try {
@@ -91,11 +96,11 @@ function fieldsOf(message: Uint8Array): Map<number, bigint> {
   return fields;
 }
 
-/** Flags that would open a port without a client certificate, or put keys outside of the private folder. */
+/** Flags that could open a port without client certificate authentication, or write keys outside the private directory. */
 const UNSAFE_FLAG =
   /^--?(listen-(client|client-http|peer)-urls|(peer-)?(client-cert-auth|trusted-ca-file|cert-file|key-file|auto-tls)|config-file|data-dir|wal-dir|log-outputs?|(experimental-)?enable-distributed-tracing)(=|$)/;
 
-/** Throws if these members cannot begin with the backup, or would not keep it private. */
+/** Throws if these members cannot start from the backup, or could expose its contents. */
 export async function assertRestorable(spec: StartedSpec, { version }: Backup): Promise<void> {
   const unsafe = spec.flags?.find((flag) => UNSAFE_FLAG.test(flag))?.split('=')[0];
   if (unsafe !== undefined) {
@@ -112,10 +117,10 @@ export async function assertRestorable(spec: StartedSpec, { version }: Backup): 
   );
 }
 
-/** Assumed: enough on a busy machine. */
+/** Source: assumed; sufficient on a busy host. */
 const VERSION_TIMEOUT_MS = 10_000;
 
-/** Undefined for a script that does not tell it. */
+/** Returns undefined if the binary, such as a wrapper script, prints no version. */
 function minorVersionOf(binary: string): Promise<string | undefined> {
   const options = { timeout: VERSION_TIMEOUT_MS, env: { PATH: process.env['PATH'] } };
   return new Promise((resolve) => {
@@ -123,10 +128,10 @@ function minorVersionOf(binary: string): Promise<string | undefined> {
   });
 }
 
-/** Assumed: enough to share syncs, so that thousands of leases take seconds. */
+/** Source: assumed; enough concurrency to batch fsyncs, so that thousands of leases take seconds. */
 const LEASES_AT_ONCE = 64;
 
-/** Disarms the alarm of a full database, and lets the keys of short leases stay. */
+/** Disarms the NOSPACE alarm, and detaches keys from short leases so that they do not expire. */
 export async function settle(control: ControlClient, backup: Backup, signal: AbortSignal): Promise<void> {
   const alarms = backup.hasNoSpaceAlarm ? (await control.alarm({ action: AlarmAction.GET })).alarms : [];
   for (const { memberId, alarm } of alarms) await control.alarm({ action: AlarmAction.DEACTIVATE, memberId, alarm });

@@ -1,4 +1,4 @@
-/** Checks backups of etcd: whether the file is whole, whether it restores, how long that takes, and what is in it. */
+/** Checks etcd backups: integrity, restorability, restore time and contents. */
 import { basename } from 'node:path';
 import { BoltDamage } from '../../common/bolt/reader.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
@@ -13,7 +13,7 @@ export interface CheckOptions extends Omit<RestoreOptions, 'onPhase'> {
   readonly progress: ProgressReporter;
   /** Accept a database that was copied from a data directory. */
   readonly skipHashCheck: boolean;
-  /** Other backups of the same etcd, which are not checked themselves. */
+  /** Earlier backups of the same cluster. They are read for comparison but not restored. */
   readonly previous: readonly string[];
 }
 
@@ -21,7 +21,7 @@ export async function tryBackups(
   files: readonly string[],
   options: CheckOptions,
 ): Promise<Record<'previous' | 'beside', BackupEvidence[]>> {
-  // A wrong name is reported before minutes are spent on the other files.
+  // Fail early on a bad path, before spending minutes on the other files.
   for (const path of [...files, ...options.previous]) nodeDisk().open(path, 'read').close();
   const [ofPrevious, ofFiles] = [options.previous.map(stepsOf), files.map(stepsOf)];
   options.progress.plan([

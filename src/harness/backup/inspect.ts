@@ -1,4 +1,4 @@
-/** Reads a backup of etcd from start to end, as `etcdutl snapshot status` does, and finds out whether it is whole. */
+/** Scans a whole etcd backup, like `etcdutl snapshot status`, and verifies its integrity. */
 import { decodeKeyValue } from '../../common/api/key-value.ts';
 import { readRevisionKey } from '../../common/api/revision-key.ts';
 import { bytesFrom, byteStringFrom, type ByteString } from '../../common/base/bytes.ts';
@@ -14,28 +14,31 @@ import { kindPrefix } from '../cluster/kinds.ts';
 export interface Scan {
   /** The file size without its checksum. */
   readonly bytes: number;
-  /** As in `snapshot status`. */
+  /** The hash that `etcdutl snapshot status` reports. */
   readonly hash: number;
   readonly revision: number;
-  /** Above `revision` if the last writes were deletions, and a compaction has removed them. */
+  /** Exceeds `revision` if the last writes were deletions that have since been compacted. */
   readonly compactedRevision: number;
-  /** Requests to the restored etcd need a user. */
+  /** Whether authentication is enabled in the backup. */
   readonly hasAuth: boolean;
 }
 
 export interface Inspection extends Scan {
   /** The CRC-32C of the encoded KeyValue of each key that has a value. */
   readonly keys: ReadonlyMap<ByteString, number>;
-  /** Kubernetes objects, the most numerous kind first. */
+  /** Kubernetes object counts by resource type, largest first. */
   readonly kinds: readonly { readonly name: string; readonly count: number }[];
 }
 
 type File = Pick<DiskFile, 'read' | 'sizeBytes'>;
 
-/** Entries between two turns of the event loop. */
+/** Entries to read before yielding to the event loop. */
 const ENTRIES_PER_TURN = 20_000;
 
-/** `needsChecksum`: refuse a database that was copied instead of saved. Rejects with BoltDamage, which says what is wrong. */
+/**
+ * Rejects with BoltDamage if the file is corrupt. With `needsChecksum`, also rejects a database copied from a data
+ * directory.
+ */
 export async function inspectBackup(file: File, needsChecksum: boolean, signal: AbortSignal): Promise<Inspection> {
   const keys = new Map<ByteString, number>();
   const scan = await scanBackup(file, {
@@ -50,13 +53,13 @@ export const SAVE_IT = 'create the backup with etcdctl snapshot save';
 
 interface ScanOptions {
   readonly signal: AbortSignal;
-  /** What to do about a file without a checksum; undefined accepts it. */
+  /** The hint to show if the file has no checksum. If undefined, such a file is accepted. */
   readonly withoutChecksum: string | undefined;
-  /** Each revision with its encoded KeyValue, which a deletion lacks. */
+  /** Called for each revision. `encoded` is the KeyValue, or undefined for a deletion. */
   readonly onWrite?: (key: ByteString, encoded: Uint8Array | undefined) => void;
 }
 
-/** The same checks, with little memory for a file of any size. */
+/** Verifies a backup without collecting its keys, so memory use stays low for any file size. */
 export async function scanBackup(file: File, { signal, withoutChecksum, onWrite }: ScanOptions): Promise<Scan> {
   const turn = async (): Promise<void> => {
     await new Promise((resolve) => setImmediate(resolve));

@@ -1,16 +1,16 @@
-/** How long work on a backup takes, for the time left. */
+/** Estimates how long backup operations take, for the progress display. */
 import { statSync } from 'node:fs';
 import { attempt } from '../host/tree.ts';
 
 /** Source: assumed, from a backup of 96 MiB that restored in 1.8 s. */
 const BYTES_PER_S = 50 * 1024 ** 2;
 
-/** One pass over a backup: to read it, to restore it, or to compare its keys. */
+/** Estimated duration of one pass over a backup: reading, restoring or comparing keys. */
 export function backupPassS(sizeBytes: number): number {
   return 1 + sizeBytes / BYTES_PER_S;
 }
 
-/** Whoever opens the file says what is wrong with it. */
+/** Ignores an unreadable file, because the code that opens it reports the error. */
 export function filePassS(path: string): number {
   return backupPassS(attempt(() => statSync(path).size) ?? 0);
 }

@@ -1,4 +1,4 @@
-/** Restores a backup into a member that exists only for this, and compares every key with the backup. */
+/** Restores a backup into a temporary member, and compares every key with the backup. */
 import { encodeKeyValue } from '../../common/api/key-value.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { crc32c } from '../../common/base/crc32c.ts';
@@ -10,7 +10,7 @@ import { startFromBackup } from './start.ts';
 export type RestorePhase = 'restoring' | 'comparing';
 
 export interface RestoreOptions {
-  /** An etcd binary with etcdutl or etcdctl beside it; the bundled server if undefined. */
+  /** An etcd binary with etcdutl or etcdctl in the same directory. Defaults to the bundled server. */
   readonly etcd: string | undefined;
   /** The parent of the member's data directory. */
   readonly dataRoot: string | undefined;
@@ -26,7 +26,7 @@ const LEAST_QUOTA_BYTES = 2 * 1024 ** 3;
 export async function restoreBackup(path: string, backup: Inspection, options: RestoreOptions): Promise<Restored> {
   const { etcd, dataRoot, clock, signal, onPhase } = options;
   const startedMs = clock.nowMs();
-  // The restored database must fit, or else the member refuses writes.
+  // The quota must fit the restored database, or the member rejects writes.
   const flags = [`--quota-backend-bytes=${Math.max(LEAST_QUOTA_BYTES, 2 * backup.bytes)}`];
   const shared = { members: 1, flags, ...(dataRoot === undefined ? {} : { dataRoot }) };
   onPhase('restoring');
@@ -47,11 +47,11 @@ export async function restoreBackup(path: string, backup: Inspection, options: R
   }
 }
 
-/** Answers stay near this size, whatever the values are. */
+/** Target response size, regardless of value size. */
 const PAGE_BYTES = 4 * 1024 * 1024;
 const MAX_PAGE_KEYS = 1000;
 
-/** At the backup's revision, because the member deletes keys as their leases run out. */
+/** Reads at the backup's revision, because the member deletes keys as their leases expire. */
 export async function compareKeys(
   { keys, bytes, revision: lastRevision, compactedRevision }: Inspection,
   connection: ControlOptions,

@@ -1,6 +1,6 @@
 /**
- * Starts members from a copy of a backup. A backup holds Secrets, so the copy lies in a folder that only its owner can read, and every
- * port that serves it demands a certificate whose key lies there too.
+ * Starts members from a copy of a backup. Backups contain Secrets, so the copy is kept in a directory that only its
+ * owner can read, and every port requires a client certificate whose key is in that directory.
  */
 import { createReadStream, existsSync, mkdirSync, realpathSync, rmdirSync, symlinkSync } from 'node:fs';
 import { type FileHandle, open, writeFile } from 'node:fs/promises';
@@ -16,17 +16,20 @@ import type { PrepareMember } from '../cluster/spawned.ts';
 interface StartOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** No other member imports the file at the same time. The bundled server locks it for that, and then needs no copy. */
+  /**
+   * Set if no other member imports the file concurrently. The bundled server can then lock the file instead of using a
+   * copy.
+   */
   readonly isOnlyReader?: boolean;
   readonly allowsNoSpace?: boolean;
   /** Called right before a member starts. */
   readonly onRestored?: () => void;
 }
 
-/** For a slow disk: time in addition to 30 s. Assumed; a network disk writes at least this fast. */
+/** Scales the startup timeout beyond 30 s for slow disks. Source: assumed; network disks write at least this fast. */
 const SLOWEST_BYTES_PER_S = 5_000_000;
 
-/** `path` is a plain database that has been checked. It is only read. */
+/** `path` must be an uncompressed, validated database. The file is not modified. */
 export async function startFromBackup(
   spec: StartedSpec,
   { path, bytes }: { readonly path: string; readonly bytes: number },
@@ -34,7 +37,7 @@ export async function startFromBackup(
 ): Promise<Target> {
   const tool = spec.kind === 'etcd' ? restoreTool(spec.binary) : undefined;
   const copies: FileHandle[] = [];
-  // The bundled server takes a snapshot in the place of etcd's database for the content of a new cluster.
+  // The bundled server imports a snapshot at etcd's database path as the contents of a new cluster.
   const place = async (folder: string): Promise<void> => {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     if (isOnlyReader) return symlinkSync(resolve(path), join(folder, 'db'));
@@ -54,12 +57,13 @@ export async function startFromBackup(
   try {
     return await startTarget(spec, { clock, signal, readyTimeoutMs, prepare, holdsSecrets: true, allowsNoSpace });
   } finally {
-    // They have been imported. The kernel would write them during the load, and a gate would copy them for each pair.
+    // Truncate the imported copies. Otherwise the kernel would flush them during the workload, and a gate would copy
+    // them for each pair.
     for (const copy of copies) await copy.truncate().finally(() => copy.close());
   }
 }
 
-/** Beside the binary, or else in PATH. Throws OperationError if there is none. */
+/** Finds etcdutl or etcdctl next to the etcd binary or in PATH. Throws OperationError if there is neither. */
 export function restoreTool(etcd: string): string {
   const inPath = (process.env['PATH'] ?? '').split(delimiter);
   const binary = (etcd.includes('/') ? [etcd] : inPath.map((folder) => join(folder, etcd))).find(existsSync);
@@ -82,7 +86,7 @@ async function runRestore(
   const wanted = /^--(name|initial-cluster|initial-advertise-peer-urls)=/;
   const flags = [`--data-dir=${dataDir}`, '--skip-hash-check', ...memberFlags.filter((flag) => wanted.test(flag))];
   signal.throwIfAborted();
-  // etcdctl 3.4 wants to make the directory itself.
+  // etcdctl 3.4 requires that the directory does not exist yet.
   rmdirSync(dataDir);
   const { PATH } = process.env;
   const child = execa(tool, ['snapshot', 'restore', path, ...flags], {

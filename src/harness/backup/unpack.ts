@@ -1,4 +1,4 @@
-/** Opens a backup as it is stored: plain, as gzip, or as the zip that k3s and RKE2 write. The content tells, not the name. */
+/** Opens a plain, gzip or zip (k3s, RKE2) backup. The format is detected from the contents, not the file name. */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,17 +14,17 @@ import { startWatchdog, type Watchdog } from '../cluster/watchdog.ts';
 import { makeOwnFolder, type OwnFolder } from '../host/own-folder.ts';
 import { openZip, ZIP_START, type ZippedFile } from '../host/zip.ts';
 
-/** The backup may well be good. The message does not name the file. */
+/** The file could not be decompressed, but may be a valid backup. The message omits the file name. */
 export class NotUnpacked extends OperationError {}
 
 interface UnpackOptions {
   readonly signal: AbortSignal;
-  /** Where the unpacked copy lies; by default in the temporary directory. */
+  /** Parent directory for the decompressed copy. Defaults to the system temporary directory. */
   readonly dataRoot?: string | undefined;
   readonly limit?: InputLimit;
 }
 
-/** How files begin. Source: the specification of each format. */
+/** Magic bytes. Source: each format's specification. */
 const WRAPPINGS: readonly (readonly [name: string, start: string, at?: number])[] = [
   ['gzip', '\x1f\x8b'],
   ['zip', ZIP_START],
@@ -43,10 +43,13 @@ const WRAPPINGS: readonly (readonly [name: string, start: string, at?: number])[
   ['gpg', '\x8c'],
 ];
 
-/** Assumed: the rest is for other programs, such as an etcd on the same disk. */
+/** Source: assumed; leaves room for other processes, such as an etcd on the same disk. */
 const MOST_OF_FREE_SPACE = 0.8;
 
-/** Calls `use` with the path of the plain database, and removes a copy afterwards. Rejects with BoltDamage or NotUnpacked. */
+/**
+ * Calls `use` with the path to the uncompressed database, then removes any copy. Rejects with BoltDamage or
+ * NotUnpacked.
+ */
 export async function withUnpacked<T>(
   file: string,
   use: (path: string) => T | Promise<T>,
@@ -59,11 +62,11 @@ export async function withUnpacked<T>(
   let watchdog: Watchdog | undefined;
   try {
     try {
-      // Only its owner can read this folder, as befits the secrets in a backup.
+      // Backups contain secrets, so only the owner can read this directory.
       folder = makeOwnFolder(options.dataRoot ?? tmpdir());
       watchdog = startWatchdog(folder.directory);
       const chunks = limited(wrapping === 'zip' ? unzipped(file) : gunzipped(file), folder.directory, options.limit);
-      // Flushed, because the kernel would otherwise write it during a measurement.
+      // Flush now, so that the kernel does not write the file back during a measurement.
       const copy = createWriteStream(join(folder.directory, 'db'), { mode: 0o600, flush: true });
       await pipeline(chunks, copy, { signal: options.signal });
     } catch (error) {
@@ -120,7 +123,7 @@ async function* limited(
 }
 
 function gunzipped(file: string): AsyncIterable<Buffer> {
-  // An error of either stream reaches the reader of the last one.
+  // The pipeline forwards errors from either stream to the reader.
   return chain(createReadStream(file), createGunzip(), () => {});
 }
 
@@ -141,7 +144,7 @@ async function* unzipped(file: string): AsyncGenerator<Buffer> {
   }
 }
 
-/** At least four whole pages, and perhaps a checksum. */
+/** A database has at least four whole pages, optionally followed by a checksum. */
 function hasSizeOfDatabase({ sizeBytes: bytes }: ZippedFile): boolean {
   return bytes >= 4 * 4096 && [0, 32].includes(bytes % 4096);
 }

@@ -1,4 +1,4 @@
-/** Authentication for started members: the user root with a random password, and the kind of token that its requests carry. */
+/** Sets up authentication for started members: a root user with a random password, and the token type. */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,11 +10,11 @@ export type TokenKind = (typeof TOKEN_KINDS)[number];
 interface MemberAuth {
   readonly flags: readonly string[];
   readonly user: NonNullable<ControlOptions['user']>;
-  /** For members without data. */
+  /** Creates the root user and enables authentication on an empty cluster. */
   enable(connection: ControlOptions): Promise<void>;
 }
 
-/** The lowest that bcrypt has. Clients log in before a load, so a higher one would only cost time. */
+/** bcrypt's minimum cost. Clients log in before the workload starts, so a higher cost would only waste time. */
 const BCRYPT_COST = 4;
 
 /** `folder` must be readable only by its owner. */
@@ -33,7 +33,7 @@ export function makeAuth(kind: TokenKind, folder: string): MemberAuth {
   };
 }
 
-/** RS256 is the method of etcd's own guide. */
+/** etcd's authentication guide uses RS256. */
 function jwtOptions(folder: string): string {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const file = join(folder, 'jwt.key');

@@ -1,4 +1,4 @@
-/** TLS for started members, set up as kubeadm does: clients and peers each have their own trust, and must show a certificate. */
+/** Sets up mutual TLS for started members as kubeadm does, with separate trust for clients and peers. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TlsOptions } from './control/index.ts';
@@ -8,7 +8,7 @@ export interface MemberTls {
   readonly client: TlsOptions;
 }
 
-/** The members of a restored backup can have authentication enabled. They take the common name for the user. */
+/** A restored backup may have authentication enabled, in which case etcd uses the common name as the user name. */
 const USER = 'root';
 const DAY_MS = 24 * 3_600_000;
 /** Longer than any run. */
@@ -22,7 +22,7 @@ export async function makeCertificates(folder: string, wallMs: number): Promise<
     const { cert, key } = selfSignedCertificate({
       hosts: ['127.0.0.1'],
       clientName: purpose === 'client' ? USER : purpose,
-      // The clock can be set back during a run.
+      // Backdate the certificate, in case the clock is set back during a run.
       notBeforeMs: wallMs - DAY_MS,
       notAfterMs: wallMs + VALID_DAYS * DAY_MS,
     });

@@ -1,12 +1,12 @@
-/** Copies the data directory of a member that does not run. */
+/** Copies the data directory of a stopped member. */
 import { constants, copyFile, link, mkdir, open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Resolves when the copy is on the disk, because the kernel would otherwise write it during a measurement. */
+/** Fsyncs the copy, so that the kernel does not write it back during a measurement. */
 export async function copyData(from: string, to: string, signal?: AbortSignal): Promise<void> {
   await mkdir(to, { recursive: true, mode: 0o700 });
   const entries = await readdir(from, { withFileTypes: true });
-  // Only the last segment of the log is ever written again, so the others can be shared if the filesystem has links.
+  // Only the last WAL segment is ever modified, so the others can be hard-linked if the filesystem allows it.
   const closed = entries
     .map(({ name }) => name)
     .filter((name) => name.endsWith('.wal'))
@@ -24,7 +24,7 @@ export async function copyData(from: string, to: string, signal?: AbortSignal): 
     )
       continue;
     if (entry.isDirectory()) await copyData(source, copy, signal);
-    // A .tmp file is the empty next segment of the log.
+    // A .tmp file is the preallocated next WAL segment.
     else if (entry.isFile() && !entry.name.endsWith('.tmp')) {
       await copyFile(source, copy, constants.COPYFILE_FICLONE);
       const file = await open(copy, 'r+');

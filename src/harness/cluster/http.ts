@@ -10,18 +10,18 @@ import { attempt } from '../host/tree.ts';
 
 const POLL_MS = 50;
 const HEALTH_TIMEOUT_MS = 2_000;
-/** Assumed: even on a slow disk, three new members elect a leader within a few seconds. */
+/** Source: assumed; three new members elect a leader within a few seconds, even on a slow disk. */
 export const READY_TIMEOUT_MS = 30_000;
 
 export interface ReadyOptions {
   readonly clock: Clock;
   readonly readyTimeoutMs?: number;
   readonly signal?: AbortSignal;
-  /** A member with a NOSPACE alarm counts as healthy. */
+  /** Treats a member with a NOSPACE alarm as healthy. */
   readonly allowsNoSpace?: boolean | undefined;
 }
 
-/** Resolves when the member is healthy. Throws OperationError with its last log lines if it ends or takes too long. */
+/** Waits until the member is healthy. Throws OperationError with its last log lines if it exits or times out. */
 export async function awaitHealthy(
   member: MemberProcess,
   { clock, readyTimeoutMs = READY_TIMEOUT_MS, signal, allowsNoSpace }: ReadyOptions,
@@ -47,7 +47,7 @@ export async function awaitHealthy(
   );
 }
 
-/** etcd's version at a client URL. Throws OperationError with the reason if the endpoint is not usable. */
+/** Fetches the etcd version from a client URL. Throws OperationError with the reason if the endpoint is unusable. */
 export async function versionAt(url: string, timeoutMs: number, tls?: TlsOptions): Promise<string> {
   const endpoint = url.replace(/^https?:\/\//, '');
   let body: string;
@@ -94,7 +94,7 @@ interface GetOptions {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** A GET request that is still to be sent, with `end`. Without an `agent`, it has its own connection. */
+/** Creates a GET request; call `end` to send it. Without an `agent`, the request uses a new connection. */
 export function getRequest(
   url: string,
   timeoutMs: number,

@@ -1,9 +1,9 @@
 /**
- * The target of a load: the bundled cluster, a real etcd binary, or a cluster that is already running.
+ * The target of a workload: the bundled cluster, a real etcd binary, or a running cluster.
  *
- * `startTarget` resolves when all members are healthy, and throws OperationError with log lines if one is not. Members started here
- * listen on the loopback interface only. They and their data are removed by `stop`, after a failed start, and when this process
- * ends for any reason.
+ * `startTarget` resolves when all members are healthy, and otherwise throws OperationError with log lines. Started
+ * members listen only on the loopback interface. They and their data are removed by `stop`, after a failed start, and
+ * when this process exits for any reason.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -38,13 +38,13 @@ export type { ListedRange, Member, MemberFaults, StartedSpec, Target, TargetSpec
 
 const ENDPOINT_TIMEOUT_MS = 5_000;
 
-/** In MiB. With Node's default of 16, each member takes 25 MiB more, and is not faster. */
+/** Semi-space size in MiB. Node's default of 16 costs each member 25 MiB more and is no faster. */
 const YOUNG_GENERATION = '--max-semi-space-size=2';
 
 /**
- * Node.js 20 compiles a function only after it has run for long, so a new member is slow at first. The first option makes it compile
- * after a third of that work. The second one lets a single thread do it, which leaves the processors to the requests. Later versions
- * compile faster by themselves, and refuse the first option.
+ * Node.js 20 optimizes a function only after it has run for a long time, so a new member is slow at first. The first
+ * option cuts that threshold to a third. The second limits compilation to one thread, which leaves the CPUs free for
+ * requests. Later versions optimize sooner and reject the first option.
  */
 const EARLY_COMPILER = process.versions.node.startsWith('20.') ? ['--interrupt-budget=20000', '--v8-pool-size=1'] : [];
 
@@ -54,7 +54,7 @@ export async function startTarget(spec: TargetSpec, options: StartOptions): Prom
   const program = [process.execPath, YOUNG_GENERATION, ...EARLY_COMPILER, memberProgram(), 'serve'] as const;
   const { diskModel, flags = [] } = spec;
   if (diskModel === undefined) return spawnCluster(program, spec, options);
-  // Read here too, so that a wrong model is refused before anything starts, and for its name in the Run.
+  // Read the model here too, to reject an invalid one before anything starts and to record its name in the Run.
   const { name, confidence, objection } = readModel(diskModel);
   const flag = `--experiment-disk-model=${isModelFile(diskModel) ? resolve(diskModel) : diskModel}`;
   return {
@@ -65,15 +65,15 @@ export async function startTarget(spec: TargetSpec, options: StartOptions): Prom
   };
 }
 
-/** `main.js` starts a member too, but takes longer. */
+/** Prefers the server bundle, which starts faster than `main.js`. */
 function memberProgram(): string {
   const program = compiledEntry('bundle/server/serve-process.cjs');
   return fileURLToPath(existsSync(program) ? program : compiledEntry('main.js'));
 }
 
 /**
- * Checks the target before anything is started: whether the endpoints are those of an etcd, whether the binary can be started, and
- * whether the disk model exists. Throws the errors of `startTarget`.
+ * Validates the target before anything starts: the endpoints are etcd, the binary is executable, or the disk model
+ * exists. Throws the same errors as `startTarget`.
  */
 export async function checkTarget(spec: TargetSpec): Promise<void> {
   if (spec.kind === 'endpoints') await useEndpoints(spec.connection, ENDPOINT_TIMEOUT_MS);
@@ -89,7 +89,7 @@ export function readModel(text: string): DiskModel {
   });
 }
 
-/** A cluster that is already running. All its endpoints must answer as etcd does. */
+/** Connects to a running cluster. Every endpoint must respond as etcd. */
 async function useEndpoints(connection: ControlOptions, timeoutMs: number): Promise<Target> {
   const urls = endpointUrls(connection);
   if (urls.length === 0) throw new UsageError('--endpoints is empty: use host:port,host:port');
@@ -100,9 +100,9 @@ async function useEndpoints(connection: ControlOptions, timeoutMs: number): Prom
           .at(text)
           .status({})
           .catch(async (error: unknown) => {
-            // HTTP tells better what else listens there.
+            // An HTTP request gives a better error about what is listening there.
             if (error instanceof EndpointError) await versionAt(urls[i]!, timeoutMs, connection.tls);
-            // Some versions tell their status only to root.
+            // Some versions allow the Status call only for root.
             if (!(error instanceof ApiError && error.name === 'permissionDenied')) throw error;
             return { header: undefined, version: await versionAt(urls[i]!, timeoutMs, connection.tls) };
           }),
@@ -118,7 +118,7 @@ async function useEndpoints(connection: ControlOptions, timeoutMs: number): Prom
         return { name: new URL(url).host, clientUrl: url, metricsUrl, id, ...(isProxy && { isProxy }) };
       }),
     );
-    // The endpoints may be only some of the members.
+    // The endpoints may cover only some of the members.
     const direct = control.endpoints.find(({ text }) => !proxies.includes(text));
     const asked = proxies.length === 0 ? control : direct && control.at(direct.text);
     const listed = await asked?.memberList({}).catch(() => undefined);
@@ -139,7 +139,7 @@ async function useEndpoints(connection: ControlOptions, timeoutMs: number): Prom
   });
 }
 
-/** What the members of this machine were started with. If they differ, the highest counts, so that advice lowers none. */
+/** Settings of the local members. If they differ, the highest value is used, so that no recommendation lowers one. */
 function presentSettings(installations: readonly Installation[]): Settings {
   const highest = (name: string): number | undefined =>
     Math.max(0, ...installations.map(({ settings }) => Number(settings.get(name) ?? 0))) || undefined;

@@ -1,4 +1,4 @@
-/** Where Kubernetes keeps its objects: below the --etcd-prefix of kube-apiserver, which can be anything. */
+/** Finds the prefix under which Kubernetes stores its objects. kube-apiserver's --etcd-prefix can have any value. */
 import { ApiError } from '../../common/api/index.ts';
 import { prefixEnd } from '../../common/base/bytes.ts';
 import type { ControlClient } from './control/index.ts';
@@ -8,23 +8,26 @@ export const USUAL_PREFIXES = { kubernetes: '/registry/', openshift: '/kubernete
 
 const OPENSHIFT_OWN = '/openshift.io/';
 
-/** All prefixes with objects of a cluster. OpenShift keeps its own kinds, such as images and routes, beside those of Kubernetes. */
+/**
+ * All object prefixes of a cluster. OpenShift stores its own resource types, such as images and routes, under a second
+ * prefix.
+ */
 export function objectRoots(prefix: string): string[] {
   return prefix === USUAL_PREFIXES.openshift ? [prefix, OPENSHIFT_OWN] : [prefix];
 }
 
-/** What every kube-apiserver writes when it starts, and no load of etcdmark does. */
+/** Keys that every kube-apiserver writes at startup, and that no etcdmark workload writes. */
 const OWN_RECORD =
   /^(.*?\/)(namespaces\/(default|kube-system)$|ranges\/serviceips$|apiregistration\.k8s\.io\/apiservices\/)/s;
-/** Other programs have "secrets" and "leases" too, so these count only in a namespace that Kubernetes creates. */
+/** Other applications also use "secrets" and "leases", so these match only in a built-in Kubernetes namespace. */
 const OBJECT =
   /^(.*?\/)((pods|configmaps|serviceaccounts|replicasets|services\/specs)\/[^/]+|minions|masterleases|(secrets|leases|deployments)\/(default|kube-[a-z-]+))\/[^/]+$/s;
-/** A load imitates objects, below /etcdmark or below a random name. */
+/** Workloads write simulated objects under /etcdmark or a random prefix. */
 const OF_A_LOAD = /^\/etcdmark\/|\/[0-9a-f]{8}\/$/;
-/** A custom resource can be named like a built-in one. */
+/** A custom resource can have the same name as a built-in one. */
 const API_GROUP = /.\/[^/]+\.[^/]+\/$/;
 
-/** The prefix that a key gives away, with a slash at the end. Below an unusual prefix, only some kinds of objects do. */
+/** Infers the prefix, with a trailing slash, from a key. A custom prefix can be inferred only from some resource types. */
 export function kubernetesPrefixOf(key: string): string | undefined {
   const sure =
     Object.values(USUAL_PREFIXES).find((usual) => objectRoots(usual).some((root) => key.startsWith(root))) ??
@@ -34,23 +37,23 @@ export function kubernetesPrefixOf(key: string): string | undefined {
   return likely === undefined || OF_A_LOAD.test(likely) || API_GROUP.test(likely) ? undefined : likely;
 }
 
-/** With neither field, all keys were seen and none is of Kubernetes. */
+/** If neither field is set, all keys were searched and none belongs to Kubernetes. */
 export interface PrefixSearch {
   readonly prefix?: string;
-  /** Why not all keys were seen, as a clause. */
+  /** Why the search is incomplete, as a clause. */
   readonly unknown?: string;
 }
 
-/** etcd loads the values of a page even if it sends only keys. Source: assumed, so that a search takes seconds at most. */
+/** etcd loads the values of a page even for keys-only reads. Source: assumed, to limit a search to seconds. */
 const PAGE_KEYS = 2_000;
 const MOST_PAGES = 250;
 
-/** Tries the `given` prefix and the usual ones, and then reads the names of all keys. Needs no leader. */
+/** Tries the `given` prefix and the default prefixes, then scans all key names. Works without a leader. */
 export async function findKubernetesPrefix(
   control: Pick<ControlClient, 'range'>,
   given?: string,
 ): Promise<PrefixSearch> {
-  /** Undefined without permission. */
+  /** Returns undefined if permission is denied. */
   const keysIn = async (key: string, rangeEnd: string, limit: number): Promise<string[] | undefined> => {
     try {
       const { kvs } = await control.range({ key, rangeEnd, limit, keysOnly: true, serializable: true });

@@ -1,6 +1,6 @@
 /**
- * Which kinds of objects a cluster holds, and how many of each, without reading them all: from the first key of a kind to the first key
- * after it, with a count for each.
+ * Counts the objects of each resource type without reading them all, by skipping from the first key of one type to the
+ * first key of the next.
  */
 import { prefixEnd } from '../../common/base/bytes.ts';
 import type { ControlClient } from './control/index.ts';
@@ -9,19 +9,25 @@ import { hasHarmlessNames, resourceOfPath } from './resources.ts';
 import { sum } from '../results/stats/index.ts';
 
 export interface Kind {
-  /** As in the keys of kube-apiserver: `pods`, `cert-manager.io/certificates`. */
+  /** The resource type as it appears in keys, such as `pods` or `cert-manager.io/certificates`. */
   readonly name: string;
-  /** The start of its keys, with a slash at the end; a single key has no slash. */
+  /** The key prefix with a trailing slash, or the full key for a standalone key. */
   readonly prefix: string;
   readonly count: number;
 }
 
 type Ranges = Pick<ControlClient, 'range'>;
 
-/** Source: kube-apiserver keeps services and their endpoints under one name, and OpenShift's oauth-apiserver all its kinds. */
+/**
+ * Source: kube-apiserver stores services and endpoints under one name, and OpenShift's oauth-apiserver does so for all
+ * its types.
+ */
 const GROUPED = /^(services|oauth)$|\./;
 
-/** The most numerous first. `prefix` is kube-apiserver's --etcd-prefix with a slash at the end. The search ends after more than `most`. */
+/**
+ * Returns the resource types, largest first. `prefix` is --etcd-prefix with a trailing slash. Stops after more than
+ * `most` types.
+ */
 export async function countKinds(control: Ranges, prefix: string, most = Infinity): Promise<Kind[]> {
   const kinds = await Promise.all(objectRoots(prefix).map((root) => kindsBelow(control, root, most)));
   return kinds.flat().sort((a, b) => b.count - a.count);
@@ -29,7 +35,7 @@ export async function countKinds(control: Ranges, prefix: string, most = Infinit
 
 async function kindsBelow(control: Ranges, root: string, most: number): Promise<Kind[]> {
   const kinds: Kind[] = [];
-  // etcd counts all keys of a range even if it returns only the first. So one letter at a time.
+  // etcd counts all keys in a range even with limit 1, so search one initial letter at a time.
   const letters = Array.from('abcdefghijklmnopqrstuvwxyz{', (letter) => root + letter);
   for (const [i, end] of [...letters, prefixEnd(root)].entries()) {
     for (let from = i === 0 ? root : letters[i - 1]!; from < end && kinds.length <= most;) {
@@ -51,27 +57,27 @@ async function kindsBelow(control: Ranges, root: string, most: number): Promise<
   return kinds;
 }
 
-/** Undefined for a key that is directly below the root. */
+/** Returns undefined for a key directly below the root. */
 export function kindPrefix(key: string, root: string): string | undefined {
   const words = key.slice(root.length).split('/');
   const depth = words.length > 2 && GROUPED.test(words[0]!) ? 2 : 1;
   return words.length > depth ? `${root}${words.slice(0, depth).join('/')}/` : undefined;
 }
 
-/** The resource of a key of Kubernetes, and the key without a name that may be a secret. */
+/** Returns the resource type of a Kubernetes key, and the key with any potentially secret name redacted. */
 export function describeKey(key: string): { readonly resource: string | undefined; readonly shown: string } {
   const prefix = kubernetesPrefixOf(key);
   const root = prefix && objectRoots(prefix).find((one) => key.startsWith(one));
   if (!root) return { resource: undefined, shown: `${/^\/[^/]+\//.exec(key)?.[0] ?? ''}…` };
   const ofKind = kindPrefix(key, root);
-  // The end of a list, or one of kube-apiserver's own keys.
+  // The key is the range end of a list, or one of kube-apiserver's internal keys.
   if (ofKind === undefined) return { resource: undefined, shown: /\/[a-z_]+0?$/.test(key) ? key : `${root}…` };
   const resource = resourceOfPath(ofKind.slice(root.length, -1));
   const isKindOnly = key === ofKind || (ofKind.includes('.') && /^[a-z]+0$/.test(key.slice(ofKind.length)));
   return { resource, shown: isKindOnly || hasHarmlessNames(resource) ? key : `${ofKind}…` };
 }
 
-/** The mean size of some objects of a kind in bytes, keys included. The values are dropped at once. */
+/** Mean size in bytes of a sample of objects, including their keys. The values are discarded immediately. */
 export async function sampleObjectBytes(control: Ranges, { prefix }: Kind, limit = 20): Promise<number | undefined> {
   const { kvs } = await control.range({ key: prefix, rangeEnd: prefixEnd(prefix), limit, serializable: true });
   if (kvs.length === 0) return undefined;

@@ -1,4 +1,7 @@
-/** With passwords, every call needs a login, and a login needs a quorum. Without one, only metrics and stored data tell anything. */
+/**
+ * Inspects a cluster without quorum. With password authentication, every call needs a login and a login needs quorum,
+ * so only metrics and stored data are available.
+ */
 import { OperationError } from '../../common/base/errors.ts';
 import type { Tree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
@@ -6,16 +9,19 @@ import type { ControlOptions } from './control/index.ts';
 import { fetchMetrics, findMetricsUrl, memberIdIn } from './metrics/source.ts';
 import { membersInDirectory, type StoredMember } from './stored-members.ts';
 
-/** A member that is only slow must not count as lost. */
+/** Long enough that a slow member is not mistaken for a lost one. */
 const TIMEOUT_MS = 10_000;
 
 interface LeaderlessMember extends StoredMember {
   readonly endpoint: string;
-  /** Undefined if it does not answer. */
+  /** Undefined if the member does not respond. */
   readonly metrics: string | undefined;
 }
 
-/** Undefined unless the endpoints report that they have no leader. Throws OperationError if they do, but no data is at hand. */
+/**
+ * Returns undefined unless the endpoints report having no leader. Throws OperationError if they do but no local data is
+ * readable.
+ */
 export async function leaderlessMembers(
   connection: ControlOptions,
   tree: Tree,

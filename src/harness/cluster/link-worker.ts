@@ -1,15 +1,15 @@
-/** The thread of the proxies in links.ts. */
+/** Worker thread that runs the proxies for links.ts. */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { LinkPlan } from './links.ts';
 
-/** The most bytes under way in one direction of a connection. Source: Linux, the default maximum of net.ipv4.tcp_rmem. */
+/** Maximum bytes in flight per direction of a connection. Source: Linux, the default maximum of net.ipv4.tcp_rmem. */
 const WINDOW_BYTES = 6 * 1024 ** 2;
 const SOCKET = { noDelay: true, allowHalfOpen: true };
 
 const { rttMs, routes } = workerData as LinkPlan;
-/** All have the same delay, so they are due in this order. */
+/** All actions have the same delay, so the queue is ordered by due time. */
 const waiting: { readonly dueMs: number; readonly action: () => void }[] = [];
 const neverSet = new Int32Array(new SharedArrayBuffer(4));
 let isScheduled = false;
@@ -31,7 +31,7 @@ function schedule(): void {
 }
 
 function deliver(): void {
-  // Timers count whole milliseconds, which would make a short round trip much longer.
+  // Timers have millisecond resolution, which would inflate short RTTs.
   if (restMs() < 1) Atomics.wait(neverSet, 0, 0, Math.max(0, restMs()));
   const nowMs = performance.now();
   const early = waiting.findIndex(({ dueMs }) => dueMs > nowMs);

@@ -1,6 +1,7 @@
 /**
- * Slow links between started members. Each member advertises the port of a proxy, which passes all bytes on after half the round trip.
- * That needs no root, works for any etcd, and leaves TLS from end to end. The proxies have a thread, so that no other work delays them.
+ * Adds latency between started members. Each member advertises the port of a proxy that delays all bytes by half the
+ * RTT. This needs no root, works with any etcd and keeps TLS end to end. The proxies run on their own thread, so that
+ * other work cannot delay them.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -14,7 +15,7 @@ export interface LinkPlan {
 }
 
 export interface Links {
-  /** Why the links have ended; undefined while they work. */
+  /** Returns why the proxies failed, or undefined while they are running. */
   readonly failure: () => string | undefined;
   readonly stop: () => Promise<void>;
 }

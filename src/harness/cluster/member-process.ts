@@ -1,4 +1,4 @@
-/** Starts, watches and stops the process of one member. */
+/** Starts, monitors and stops the process of one member. */
 import { execa } from 'execa';
 import { OperationError, errorCode, errorMessage } from '../../common/base/errors.ts';
 import { hostTree } from '../host/index.ts';
@@ -8,18 +8,21 @@ import { attempt } from '../host/tree.ts';
 
 const KEPT_LOG_CHUNKS = 40;
 const LOG_LINES_IN_ERROR = 3;
-/** Log lines that probably explain a failure. After a wrong flag, etcd prints its whole usage text, so the last lines do not help. */
+/**
+ * Matches log lines that probably explain a failure. After a bad flag, etcd prints its usage text, so the last lines do
+ * not help.
+ */
 const ERROR_LINE = /error|fatal|panic|assert|not defined|invalid|in use|denied|no space/i;
-/** How long a member may take to end after SIGTERM before it gets SIGKILL. */
+/** Grace period between SIGTERM and SIGKILL. */
 const DEFAULT_TERMINATE_MS = 5_000;
 
-/** After its end a member's output closes at once, unless a process that has left its process group still holds it. */
+/** A member's output closes as soon as it exits, unless a process that left its process group still holds the pipe. */
 const OUTPUT_CLOSES_MS = 1_000;
 
-/** How long `--version` may take. A slower program counts as usable. */
+/** Timeout for `--version`. A binary that times out is assumed to be usable. */
 const VERSION_TIMEOUT_MS = 2_000;
 
-/** Why the system cannot start a program, and what to do. */
+/** Messages for spawn errors, by error code. */
 const START_ERRORS: Readonly<Record<string, string>> = {
   ENOENT: 'file not found; pass a path or the name of a binary in PATH',
   EACCES: 'file is not executable; pass the path to the binary',
@@ -33,11 +36,11 @@ interface MemberCommand {
   readonly env?: Readonly<Record<string, string>> | undefined;
   readonly clientUrl: string;
   readonly dataDir: string;
-  /** How long the member may take to end after SIGTERM before it gets SIGKILL. */
+  /** Grace period between SIGTERM and SIGKILL. */
   readonly terminateMs?: number;
-  /** Errors then quote only fixed words of its log. */
+  /** If set, errors quote only the constant parts of log messages. */
   readonly holdsSecrets?: boolean | undefined;
-  /** Called when the process has started or ended. */
+  /** Called when the process starts or exits. */
   readonly onProcess?: () => void;
 }
 
@@ -46,9 +49,9 @@ export class MemberProcess implements Member {
   readonly clientUrl: string;
   readonly metricsUrl: string;
   readonly dataDir: string;
-  /** For its next start. */
+  /** Extra arguments for the next start. */
   readonly moreArgs: string[] = [];
-  /** Why the process ended unexpectedly. */
+  /** Why the process exited unexpectedly. */
   failure: string | undefined;
   private readonly command: MemberCommand;
   private child: ReturnType<typeof spawn> | undefined;
@@ -68,7 +71,7 @@ export class MemberProcess implements Member {
     return this.child?.pid;
   }
 
-  /** `launcher`: a command that becomes the member, such as `taskset -c 1`. */
+  /** `launcher` is a command that execs the member, such as `taskset -c 1`. */
   start(launcher: readonly string[] = []): void {
     const { file, args, env, terminateMs = DEFAULT_TERMINATE_MS } = this.command;
     this.expected = false;
@@ -78,7 +81,7 @@ export class MemberProcess implements Member {
     const child = spawn(program!, words, terminateMs, env);
     this.child = child;
     this.command.onProcess?.();
-    // A script that stands for the binary can leave the real member behind, which would go on writing.
+    // A wrapper script can exit and leave the real member running and writing.
     child.once('exit', () => {
       killGroup(child.pid);
       const timer = setTimeout(() => {
@@ -122,7 +125,7 @@ export class MemberProcess implements Member {
     await this.ended;
   }
 
-  /** Like `kill`, but without waiting, for the exit handler of this process. */
+  /** Like `kill`, but synchronous, for use in an exit handler. */
   killNow(): void {
     this.expected = true;
     if (this.child === undefined) return;
@@ -152,7 +155,7 @@ export class MemberProcess implements Member {
   }
 }
 
-/** etcd logs JSON. What explains a failure is in its message and in fields such as `error`. */
+/** Formats a JSON log line from etcd, keeping the message and fields such as `error`. */
 function readableLine(line: string): string {
   try {
     const { msg, ...fields } = JSON.parse(line) as Record<string, unknown>;
@@ -181,7 +184,7 @@ export async function assertProgram(file: string): Promise<void> {
 
 /** Every member leads a process group. */
 function killGroup(leaderPid: number | undefined): void {
-  // It fails if every process of the group has ended.
+  // The kill fails if every process in the group has already exited.
   if (leaderPid !== undefined) attempt(() => process.kill(-leaderPid, 'SIGKILL'));
 }
 
@@ -190,7 +193,7 @@ function killUsersOf(dataDir: string): void {
   const tree = hostTree();
   for (const pid of tree.names('/proc').map(Number).filter(Number.isInteger)) {
     const args = tree.text(`/proc/${pid}/cmdline`)?.split('\0') ?? [];
-    // It fails if the process has ended, or belongs to another user.
+    // The kill fails if the process has exited or belongs to another user.
     if (args.includes(`--data-dir=${dataDir}`)) attempt(() => process.kill(pid, 'SIGKILL'));
   }
 }
@@ -200,16 +203,16 @@ function spawn(file: string, args: readonly string[], terminateMs: number, env: 
     ...options(env),
     stdout: 'pipe',
     stderr: 'pipe',
-    // Ctrl-C in a terminal goes to the whole process group, but members must run until they are stopped in order. Execa does not
-    // end detached processes together with this one, so `killNow` does.
+    // Ctrl-C signals the whole process group, but members must keep running until they are stopped in order. Execa does
+    // not kill detached processes on exit, so `killNow` does.
     detached: true,
     forceKillAfterDelay: terminateMs,
   });
 }
 
 function options(ownEnv: MemberCommand['env'] = {}) {
-  // etcd also reads its flags from ETCD_ variables, so members must not inherit those of this process.
-  // Only ETCD_UNSUPPORTED_ARCH is no flag: without it, etcd 3.4 does not start on arm64.
+  // etcd also reads flags from ETCD_ variables, so members must not inherit them. ETCD_UNSUPPORTED_ARCH is the
+  // exception: it is not a flag, and etcd 3.4 needs it to start on arm64.
   const isInherited = (name: string): boolean => !name.startsWith('ETCD') || name === 'ETCD_UNSUPPORTED_ARCH';
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => isInherited(name)));
   return { reject: false, stdin: 'ignore', buffer: false, env: { ...env, ...ownEnv }, extendEnv: false } as const;

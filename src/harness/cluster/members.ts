@@ -1,4 +1,4 @@
-/** Who the members of a running cluster are, and which of them run on this machine. */
+/** Discovers the members of a running cluster, and which of them run on this host. */
 import { realpathSync } from 'node:fs';
 import type { Message } from '../../common/api/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
@@ -17,7 +17,7 @@ export interface ListedMember extends StoredMember {
   readonly endpoint: string;
 }
 
-/** All members of the cluster, also those that were not named. A named endpoint is used as it was written. */
+/** Returns all members, including those not in --endpoints. Given endpoints are used verbatim. */
 export async function findMembers(connection: ControlOptions, tree: Tree): Promise<MemberInfo[]> {
   const members = await askMembers(connection).catch(async (error: unknown) => {
     if (error instanceof StandInError) throw error;
@@ -31,7 +31,7 @@ export async function findMembers(connection: ControlOptions, tree: Tree): Promi
   }));
 }
 
-/** The same from gRPC alone. */
+/** Discovers the members over gRPC only. */
 async function askMembers(connection: ControlOptions): Promise<MemberInfo[]> {
   const { members, silent, statuses } = await withControl(connection, listMembers);
   const known = members
@@ -52,13 +52,13 @@ async function askMembers(connection: ControlOptions): Promise<MemberInfo[]> {
 
 interface Listing {
   readonly members: readonly ListedMember[];
-  /** Named endpoints that are none of the members. */
+  /** Given endpoints that did not respond and match no member. */
   readonly silent: readonly string[];
-  /** Of the named endpoints that answered. */
+  /** Status of each given endpoint that responded. */
   readonly statuses: ReadonlyMap<string, Message<'StatusResponse'>>;
 }
 
-/** Throws if no endpoint answers, or if one is no member. */
+/** Throws if no endpoint responds, or if an endpoint is a proxy or kine. */
 export async function listMembers(control: ControlClient): Promise<Listing> {
   const named = control.endpoints.map(({ text }) => text);
   const answers = await Promise.allSettled(named.map((endpoint) => control.at(endpoint).status({})));
@@ -76,7 +76,8 @@ export async function listMembers(control: ControlClient): Promise<Listing> {
     const endpoint = named[ids.indexOf(id)] ?? clientUrls[0] ?? '';
     return { name, id: id.toString(16), endpoint, clientUrls, peerUrls, isLearner };
   });
-  // A member can have other addresses than its own list says. So a silent endpoint is one of the members that did not answer, if any.
+  // A member can have addresses that it does not advertise. If any member did not respond, assume that the unresponsive
+  // endpoints belong to it.
   const isComplete = listed.members.every(({ id }) => ids.includes(id));
   return { members, statuses, silent: named.filter((endpoint) => isComplete && !statuses.has(endpoint)) };
 }
@@ -109,11 +110,11 @@ function localMember(tree: Tree, url: string): MemberInfo['local'] {
 }
 
 function disksUnder(tree: Tree, directory: string): string[] {
-  // In a container, the directory has another name on this machine.
+  // For a containerized member, the directory has a different path on the host.
   return attempt(() => volumeFacts(tree, realpathSync(directory)).disks.map(({ name }) => name)) ?? [];
 }
 
-/** Status lists alarms among its errors. The Alarm call itself would write through Raft. */
+/** Reads alarms from the errors in Status, because the Alarm call itself writes through Raft. */
 export function alarmsIn(errors: readonly string[]): { alarms: string[]; alarmedIds: Record<string, string> } {
   const found = ['NOSPACE', 'CORRUPT'].flatMap((name) =>
     alarmedMembers(errors, name)
@@ -123,7 +124,7 @@ export function alarmsIn(errors: readonly string[]): { alarms: string[]; alarmed
   return { alarms: found.map(([name]) => name), alarmedIds: Object.fromEntries(found) };
 }
 
-/** The ids of the members with this alarm, in hexadecimal; 0 stands for the whole cluster. */
+/** Hexadecimal IDs of the members with this alarm. ID 0 means the whole cluster. */
 export function alarmedMembers(errors: readonly string[], alarm: string): string[] {
   return errors
     .filter((error) => error.includes(alarm))

@@ -1,4 +1,4 @@
-/** The members of a running cluster that --endpoints does not name. */
+/** Finds the members of a running cluster that are not in --endpoints. */
 import type { Message } from '../../common/api/index.ts';
 import { hostTree } from '../host/index.ts';
 import { installationAt } from '../host/installation.ts';
@@ -7,10 +7,10 @@ import { urlOf } from './members.ts';
 import { fetchMetrics, findMetricsUrl, memberIdIn } from './metrics/source.ts';
 import type { Member, Target } from './target.ts';
 
-/** Assumed: a member that answers at all does so sooner. */
+/** Source: assumed; a reachable member responds sooner. */
 const TIMEOUT_MS = 3_000;
 
-/** From here, an advertised address can lead to another etcd. So only metrics with the member's own id count. */
+/** An advertised address may lead to a different etcd from this host, so the metrics must contain the member's ID. */
 export async function otherMembers(
   listed: readonly Message<'Member'>[],
   named: readonly (Member & { readonly id: string | undefined })[],

@@ -1,7 +1,7 @@
 /**
- * Finds free TCP ports on the loopback interface. The range is below the one for outgoing connections (Linux: 32768 to 60999), so
- * only another server can take a port before it is used. On Linux, other processes that use this module cannot take it either: each
- * port is claimed until this process ends, also while its member is down.
+ * Finds free TCP ports on the loopback interface. The range is below the ephemeral range (32768 to 60999 on Linux), so
+ * only another server can take a port before it is used. On Linux, other users of this module cannot take it either:
+ * each port stays reserved until this process exits, even while its member is down.
  */
 import { randomInt } from 'node:crypto';
 import { createServer, type ListenOptions, type Server, type AddressInfo } from 'node:net';
@@ -13,10 +13,10 @@ export interface PortRange {
 }
 
 const RANGE: PortRange = { first: 15_000, last: 32_000 };
-/** Attempts to find one port. */
+/** Maximum attempts per port. */
 const MAX_ATTEMPTS = 200;
 
-/** Finds `count` different free ports that no running process got from here before. Throws OperationError if there are none. */
+/** Finds `count` free ports that no running process has reserved. Throws OperationError if there are not enough. */
 export async function freePorts(count: number, range: PortRange = RANGE): Promise<number[]> {
   const held: Server[] = [];
   try {
@@ -27,7 +27,7 @@ export async function freePorts(count: number, range: PortRange = RANGE): Promis
   }
 }
 
-/** `count` ports from `first` on. Throws OperationError if one of them is in use. */
+/** Returns `count` consecutive ports starting at `first`. Throws OperationError if one is in use. */
 export async function portsFrom(first: number, count: number): Promise<number[]> {
   const ports = Array.from({ length: count }, (_, i) => first + i);
   for (const port of ports) {
@@ -55,8 +55,9 @@ async function hold({ first, last }: PortRange): Promise<Server> {
 }
 
 /**
- * Claims a port by listening on an abstract unix socket with its number. Such a socket has no file, belongs to the network namespace
- * like a port, and disappears with the process. Undefined if another process has claimed the port.
+ * Reserves a port by listening on an abstract Unix socket named after it. Such a socket has no file, is scoped to the
+ * network namespace like a port, and disappears with the process. Returns undefined if another process holds the
+ * reservation.
  */
 async function claim(port: number): Promise<(() => void) | undefined> {
   if (process.platform !== 'linux') return () => undefined;
@@ -65,7 +66,7 @@ async function claim(port: number): Promise<(() => void) | undefined> {
   return server && (() => void server.close());
 }
 
-/** Undefined if the address is in use. */
+/** Resolves to undefined if the address is in use. */
 function listen(address: ListenOptions): Promise<Server | undefined> {
   return new Promise((resolve, reject) => {
     const server = createServer();

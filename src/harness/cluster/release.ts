@@ -1,4 +1,4 @@
-/** Downloads released versions of etcd, so that a gate can name a version instead of a binary. */
+/** Downloads etcd releases, so that users can pass a version instead of a binary. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -12,14 +12,14 @@ import { withoutSecrets } from '../../common/base/secrets.ts';
 import { pause, realClock } from '../../common/platform/clock.ts';
 import { makeOwnFolder, type OwnFolder } from '../host/own-folder.ts';
 
-/** The files of a release are at URL/v3.6.16/. */
+/** Release assets are under URL/v3.6.16/. */
 export const RELEASES_URL = 'https://github.com/etcd-io/etcd/releases/download';
 
 export interface ReleaseOptions {
-  /** Where downloaded versions are kept. */
+  /** Cache directory for downloads. */
   readonly folder: string;
   readonly url: string;
-  /** Earlier releases of etcdmark kept only etcd. Such a version is then downloaded again. */
+  /** Download again if the cached version lacks the restore tools, which earlier etcdmark releases did not keep. */
   readonly needsTools?: boolean;
   readonly signal: AbortSignal;
   readonly onDownload: (url: string) => void;
@@ -27,10 +27,10 @@ export interface ReleaseOptions {
   readonly clock?: Clock;
 }
 
-/** The names of the processors in etcd's file names. */
+/** Maps Node's architecture names to those in etcd's asset names. */
 const PROCESSORS: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64', ppc64: 'ppc64le', s390x: 's390x' };
 
-/** They restore backups: etcdutl since 3.5, and etcdctl until 3.5. */
+/** Tools that can restore a backup: etcdutl since 3.5, and etcdctl up to 3.5. */
 export const RESTORE_TOOLS = ['etcdutl', 'etcdctl'];
 
 const PROXY_VARIABLES = ['https_proxy', 'HTTPS_PROXY', 'http_proxy', 'HTTP_PROXY'];
@@ -51,7 +51,7 @@ class HttpStatusError extends OperationError {
   }
 }
 
-/** The path of the etcd binary of `version`, such as 3.6.16. It is downloaded unless `folder` has it. */
+/** Returns the path to the etcd binary for `version`, such as 3.6.16, downloading it unless it is cached in `folder`. */
 export async function releasedEtcd(version: string, options: ReleaseOptions): Promise<string> {
   const { folder, url, signal, onDownload } = options;
   const binary = join(folder, version, 'etcd');
@@ -84,7 +84,7 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
     const file = join(work.directory, 'archive.tar.gz');
     await writeFile(file, archive);
     await promisify(execFile)('tar', ['-xzf', file, '-C', work.directory, '--no-same-owner', name]);
-    // Renamed when they are complete, and etcd last, because several gates can download at the same time.
+    // Several gates can download concurrently, so move complete files into place, and etcd last.
     for (const program of [...RESTORE_TOOLS, 'etcd']) {
       const unpacked = join(work.directory, name, program);
       if (program === 'etcd' || existsSync(unpacked)) await rename(unpacked, join(folder, version, program));
@@ -92,7 +92,7 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
     return binary;
   } catch (error) {
     signal.throwIfAborted();
-    // PATH may have the tools.
+    // The cached etcd is still usable, and the tools may be in PATH.
     if (existsSync(binary)) return binary;
     const isUsed = (variable: string): boolean => url.startsWith('https') || /^http_/i.test(variable);
     const proxy = PROXY_VARIABLES.filter(isUsed).find((variable) => process.env[variable]);
@@ -103,7 +103,7 @@ export async function releasedEtcd(version: string, options: ReleaseOptions): Pr
   }
 }
 
-/** `fetch` tells the reason only as a cause, and the refusal of a proxy as the cause of that. */
+/** `fetch` reports the reason in the error's cause, and a proxy rejection one level deeper. */
 function reasonText(error: unknown): string {
   if (error instanceof Error && !(error instanceof OperationError) && error.cause !== undefined)
     return reasonText(error.cause);
@@ -141,14 +141,14 @@ async function downloadWithRetries(url: string, { signal, clock = realClock() }:
 /** Node's own `fetch` ignores the proxy variables. */
 async function download(url: string, signal: AbortSignal): Promise<Buffer> {
   const { EnvHttpProxyAgent, fetch } = await import('undici');
-  // Many proxies open tunnels only for HTTPS.
+  // Many proxies allow tunnels only for HTTPS.
   const dispatcher = new EnvHttpProxyAgent({
     httpProxy: proxyFor('http'),
     httpsProxy: proxyFor('https'),
     proxyTunnel: false,
   });
   try {
-    // `fetch` refuses a login in the URL. It drops the header when a redirect leads to another host.
+    // `fetch` rejects credentials in the URL. It drops the header on a redirect to another host.
     const address = new URL(url);
     const login = unescape(`${address.username}:${address.password}`);
     const headers = login === ':' ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` };
@@ -161,7 +161,7 @@ async function download(url: string, signal: AbortSignal): Promise<Buffer> {
   }
 }
 
-/** As curl reads it: the scheme may be left out. Empty if there is none. */
+/** Reads the proxy variable as curl does, with an optional scheme. Returns an empty string if unset. */
 function proxyFor(scheme: string): string {
   const proxy = process.env[`${scheme}_proxy`] || process.env[`${scheme.toUpperCase()}_PROXY`] || '';
   return proxy === '' || proxy.includes('://') ? proxy : `http://${proxy}`;

@@ -1,7 +1,7 @@
-/** One name for each kind of object, whether it is read from a key, a profile or a label of kube-apiserver. */
+/** Normalizes resource type names from keys, profiles and kube-apiserver labels. */
 import { type ByteString, bytesFrom } from '../../common/base/bytes.ts';
 
-/** The API groups of Kubernetes itself. Source: the folders of k8s.io/api, and the groups of its two extension servers. */
+/** Built-in Kubernetes API groups. Source: the directories of k8s.io/api, and the groups of the two extension servers. */
 const BUILT_IN =
   /^([a-z]*|(admissionregistration|apiextensions|apiregistration|certificates|coordination|discovery|events|(flowcontrol|internal)\.apiserver|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io)$/;
 
@@ -15,7 +15,7 @@ const STORED_AS = new Map([
   ['services/specs', 'services'],
 ]);
 
-/** `path` is the part of a key that names its kind: `minions`, `longhorn.io/nodes`. */
+/** `path` is the resource part of a key, such as `minions` or `longhorn.io/nodes`. */
 export function resourceOfPath(path: string): string {
   const words = textOfKey(path).split('/');
   if (words[0] === 'oauth') return words.join('');
@@ -27,7 +27,7 @@ export function textOfKey(key: ByteString): string {
   return /[\x80-\xff]/.test(key) ? new TextDecoder().decode(bytesFrom(key)) : key;
 }
 
-/** Built-in kinds whose names are no secret. */
+/** Built-in resource types whose object names are not sensitive. */
 const OF_KUBERNETES = new Set(
   `apiservices clusterrolebindings clusterroles configmaps controllerrevisions cronjobs csinodes csistoragecapacities
   customresourcedefinitions daemonsets deployments endpoints endpointslices events flowschemas horizontalpodautoscalers ingress
@@ -36,7 +36,7 @@ const OF_KUBERNETES = new Set(
   validatingwebhookconfigurations volumeattachments`.split(/\s+/),
 );
 
-/** Operators that fill databases, and name their objects after a workload or a machine. */
+/** API groups of operators that create many objects and name them after workloads or hosts. */
 const HARMLESS_GROUP =
   /\.(?:tekton\.dev|argoproj\.io|fluxcd\.io|cert-manager\.io|cilium\.io|projectcalico\.org|istio\.io|longhorn\.io|karpenter\.sh|keda\.sh|kyverno\.io|wgpolicyk8s\.io|aquasecurity\.github\.io|monitoring\.coreos\.com|operators\.coreos\.com|cluster\.x-k8s\.io|velero\.io|kubevirt\.io)$/;
 
@@ -44,14 +44,17 @@ export function isUsualResource(resource: string): boolean {
   return OF_KUBERNETES.has(resource);
 }
 
-/** Other programs use the prefix /registry too. `paths` are the directories below it. */
+/** Other applications also use the /registry prefix. `paths` are the directories below it. */
 export function areOfKubernetes(paths: readonly string[]): boolean {
   return paths.some(
     (path) => /^[a-z][^/]*\.[a-z]+\/[a-z]+$/.test(path) || path === 'secrets' || isUsualResource(resourceOfPath(path)),
   );
 }
 
-/** Any other name can be a credential: OpenShift before 4.6 names a token after itself, and Dex an authorization code. */
+/**
+ * Other object names can be credentials: OpenShift before 4.6 uses the token as its name, and Dex the authorization
+ * code.
+ */
 export function hasHarmlessNames(resource: string): boolean {
   return isUsualResource(resource) || HARMLESS_GROUP.test(resource);
 }

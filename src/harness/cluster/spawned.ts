@@ -18,23 +18,23 @@ import { startWatchdog } from './watchdog.ts';
 
 export type PrepareMember = (member: {
   readonly dataDir: string;
-  /** All flags that the member will get. */
+  /** All flags that the member will start with. */
   readonly flags: readonly string[];
-  /** Has a process group that writes to the directory killed if this process dies. */
+  /** Registers a process group that writes to the directory, to be killed if this process dies. */
   readonly watch: (pid: number | undefined) => void;
 }) => Promise<void>;
 
-/** The host cannot hold the data of a member, so another attempt or another etcd would fail too. */
+/** The host cannot store a member's data, so a retry or a different etcd would also fail. */
 export class DataDirectoryError extends OperationError {}
 
 export interface StartOptions extends ReadyOptions {
   /** Fills the data directory of a member before its first start. */
   readonly prepare?: PrepareMember;
-  /** The members will hold the user's data: they use TLS, and errors quote only fixed words of their logs. */
+  /** The members will hold user data, so they use TLS and errors quote only the constant parts of their logs. */
   readonly holdsSecrets?: boolean;
 }
 
-/** `program` is its file, and its arguments before the flags of the member. */
+/** `program` is the executable, followed by any arguments that precede the member's flags. */
 export async function spawnCluster(
   program: readonly [string, ...string[]],
   spec: StartedSpec,
@@ -52,7 +52,7 @@ export async function spawnCluster(
     watchdog.watch([other, ...members.map(({ pid }) => pid)].filter((pid) => pid !== undefined));
   // An exit handler cannot wait for promises.
   const onExit = (): void => members.forEach((member) => member.killNow());
-  // Before their folder is removed.
+  // Prepend, so that members are killed before their directory is removed.
   process.prependOnceListener('exit', onExit);
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> =>
@@ -87,7 +87,7 @@ export async function spawnCluster(
         holdsSecrets,
         onProcess: watch,
       });
-      // Before it starts, so that a failure stops those already running.
+      // Register the member before starting it, so that a failure stops every running member.
       members.push(member);
       member.start();
     }
@@ -124,11 +124,11 @@ export async function spawnCluster(
 
 export function freeBytesOf(directory: string): number {
   const { blocks, bavail, bsize } = statfsSync(directory);
-  // Some virtual filesystems do not say how large they are.
+  // Some virtual filesystems do not report their size.
   return blocks === 0 ? Infinity : bavail * bsize;
 }
 
-/** Undefined if there is enough space for the next segment, so that a failed member must have another reason. */
+/** Returns undefined if there is space for the next WAL segment, in which case a member failed for another reason. */
 export function fullVolumeError(directory: string): OperationError | undefined {
   const freeBytes = freeBytesOf(directory);
   if (freeBytes >= SEGMENT_BYTES) return undefined;
@@ -138,7 +138,7 @@ export function fullVolumeError(directory: string): OperationError | undefined {
   );
 }
 
-/** A full volume as the reason why members failed. Call it before their data is removed. */
+/** Returns an error if a full volume explains why members failed. Call this before their data is removed. */
 export function fullVolume(target: Target | undefined): OperationError | undefined {
   const directory = target?.members.find(({ dataDir }) => dataDir !== undefined)?.dataDir;
   return directory === undefined ? undefined : fullVolumeError(directory);
@@ -182,7 +182,7 @@ function faultsOf(
   };
 }
 
-/** `setUp` is for members without data. */
+/** `setUp` runs after members start with empty data directories. */
 function dataOf(
   folder: OwnFolder,
   members: readonly MemberProcess[],
@@ -226,12 +226,12 @@ interface MemberPlan {
   readonly name: string;
   readonly dataDir: string;
   readonly clientUrl: string;
-  /** What the other members dial. */
+  /** The advertised peer URL, which the other members dial. */
   readonly peerUrl: string;
   readonly listenPeerUrl: string;
 }
 
-/** Each member has two ports. Any further ports are those of their links. */
+/** Each member needs two ports, plus one for its proxy if links are delayed. */
 export async function planMembers(spec: StartedSpec, root: string, scheme: string): Promise<MemberPlan[]> {
   const count = spec.members;
   const needed = (spec.linkRttMs === undefined ? 2 : 3) * count;

@@ -1,5 +1,5 @@
 /**
- * Programs that answer like etcd, but are no member of a cluster. Both list only themselves, without an id.
+ * Detects servers that implement the etcd API but are not cluster members. Both list only themselves, without an ID.
  *
  * Source: etcd, server/proxy/grpcproxy; kine, pkg/server.
  */
@@ -37,12 +37,12 @@ export class StandInError extends OperationError {
 
 type MemberList = PromiseSettledResult<Message<'MemberListResponse'>>;
 
-/** A member answers this from its own data, so it works without a leader. */
+/** Members serve this call locally, so it works without a leader. */
 export function askMemberLists(control: ControlClient, endpoints: readonly string[]): Promise<MemberList[]> {
   return Promise.allSettled(endpoints.map((one) => control.at(one).memberList({ linearizable: false })));
 }
 
-/** `lists` has the answer of each endpoint. One that does not tell its members counts as a member. */
+/** `lists` has one response per endpoint. An endpoint that returns no member list is assumed to be a member. */
 export function findStandIns(endpoints: readonly string[], lists: readonly MemberList[]): StandIn[] {
   return lists.flatMap((list, i): StandIn[] => {
     const members = list.status === 'fulfilled' ? list.value.members : [];
@@ -51,7 +51,7 @@ export function findStandIns(endpoints: readonly string[], lists: readonly Membe
   });
 }
 
-/** The endpoints that are a grpc-proxy. Throws for kine, which refuses the reads and the cleanup that etcdmark needs. */
+/** Returns the grpc-proxy endpoints. Throws for kine, which does not support the reads and cleanup that etcdmark needs. */
 export async function findProxies(control: ControlClient): Promise<string[]> {
   const endpoints = control.endpoints.map(({ text }) => text);
   const standIns = findStandIns(endpoints, await askMemberLists(control, endpoints));
@@ -60,7 +60,7 @@ export async function findProxies(control: ControlClient): Promise<string[]> {
   return standIns.map(({ endpoint }) => endpoint);
 }
 
-/** The proxy answers serializable reads from a cache that writes at the members do not clear. */
+/** The proxy serves serializable reads from a cache that direct writes to the members do not invalidate. */
 export function withoutCache(control: Pick<ControlClient, 'range' | 'watch'>): Pick<ControlClient, 'range' | 'watch'> {
   return {
     range: (request, options) => control.range({ ...request, serializable: false }, options),

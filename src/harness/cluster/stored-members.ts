@@ -1,10 +1,13 @@
-/** The members that a database of etcd names: its bucket `members` has each one as JSON. Source: etcd, server/etcdserver/api/membership. */
+/**
+ * Reads the member list from the JSON values in a database's `members` bucket. Source: etcd,
+ * server/etcdserver/api/membership.
+ */
 import { byteStringFrom } from '../../common/base/bytes.ts';
 import { readBolt, type BoltReader } from '../../common/bolt/reader.ts';
 import { nodeDisk } from '../../common/platform/node-disk.ts';
 
 export interface StoredMember {
-  /** In hexadecimal. */
+  /** Hexadecimal member ID. */
   readonly id: string;
   readonly name: string;
   readonly peerUrls: readonly string[];
@@ -19,7 +22,7 @@ interface MemberJson {
   readonly isLearner?: boolean;
 }
 
-/** Empty if the database cannot be read. */
+/** Returns an empty list if the database cannot be read. */
 export function membersInDirectory(dataDirectory: string): StoredMember[] {
   try {
     const file = nodeDisk().open(`${dataDirectory}/member/snap/db`, 'read');

@@ -1,4 +1,4 @@
-/** The cluster that receives the load. */
+/** The cluster that a workload runs against. */
 import type { ByteString } from '../../common/base/bytes.ts';
 import type { TokenKind } from './auth.ts';
 import type { ControlOptions } from './control/index.ts';
@@ -6,17 +6,17 @@ import type { Run, Settings } from '../results/run/index.ts';
 
 interface Started {
   readonly members: number;
-  /** More etcd flags for every member: `--heartbeat-interval=250`. */
+  /** Extra etcd flags for every member, such as `--heartbeat-interval=250`. */
   readonly flags?: readonly string[];
-  /** More environment variables for every member, such as `GOMAXPROCS`. */
+  /** Extra environment variables for every member, such as `GOMAXPROCS`. */
   readonly env?: Readonly<Record<string, string>>;
   /** The parent of the members' data directories; by default the system's temporary directory. */
   readonly dataRoot?: string;
   /** Clients and peers use TLS, with generated certificates. */
   readonly tls?: boolean;
-  /** Clients log in, and send this kind of token. */
+  /** Enables authentication with this token type. */
   readonly auth?: TokenKind;
-  /** What is added to each round trip between two members. */
+  /** RTT added between any two members. */
   readonly linkRttMs?: number;
 }
 
@@ -25,7 +25,7 @@ export type StartedSpec =
       readonly kind: 'bundled';
       /** The name (`gp3`) or file of a disk model that slows down each member's write-ahead log. */
       readonly diskModel?: string;
-      /** The client port of the first member. Its peer port and the ports of the others follow. By default they are free ones. */
+      /** Client port of the first member. All other ports follow consecutively. Defaults to free ports. */
       readonly firstPort?: number;
     })
   | (Started & {
@@ -43,23 +43,26 @@ export type TargetSpec =
       readonly connection: ControlOptions;
     };
 
-/** Keys of a backup that the lists of a load read in place of one of its resources. They must not reach a result or a log. */
+/**
+ * A key range of a backup that a workload lists instead of its own objects. The keys must never reach a result or a
+ * log.
+ */
 export interface ListedRange {
   readonly resource: string;
   readonly key: ByteString;
   readonly rangeEnd: ByteString;
-  /** A list goes on with the objects that the load has created. */
+  /** Whether a list continues with the objects that the workload created. */
   readonly withCreated: boolean;
 }
 
 export interface Member {
   readonly name: string;
   readonly clientUrl: string;
-  /** The base URL of /metrics. For endpoints, it may not answer. */
+  /** The base URL of /metrics. For a running cluster, it may be unreachable. */
   readonly metricsUrl: string;
-  /** It is etcd's grpc-proxy, which passes on the metrics of another member each time. */
+  /** The endpoint is a grpc-proxy, which serves a different member's metrics on each scrape. */
   readonly isProxy?: boolean;
-  /** Only for members started here, while they run. */
+  /** Set only for started members, while they are running. */
   readonly pid?: number | undefined;
   readonly dataDir?: string;
 }
@@ -84,51 +87,51 @@ export interface Target extends Readonly<Pick<Run['target'], Conditions>> {
   /** `host:port` of every member. */
   readonly endpoints: readonly string[];
   readonly members: readonly Member[];
-  /** The rest of a running cluster. These get no requests, but they store every write. */
+  /** The remaining members of a running cluster. They receive no requests, but store every write. */
   readonly others?: { readonly members: readonly Member[]; readonly unreachable: readonly string[] };
-  /** How many members vote, if that is not the length of `members`. */
+  /** The number of voting members, if different from the length of `members`. */
   readonly memberCount?: number;
   readonly connection: ControlOptions;
-  /** The members' settings; for endpoints, only those that were found on this machine. */
+  /** The members' settings. For a running cluster, only the settings found on this host. */
   readonly settings: Settings;
   readonly listed?: readonly ListedRange[];
 
-  /** Injects faults into members. Only members started here allow that. */
+  /** Fault injection. Available only for started members. */
   readonly faults?: MemberFaults;
-  /** Only for members started here. */
+  /** Data directory control. Available only for started members. */
   readonly data?: MemberData;
-  /** Why a member ended unexpectedly; undefined while all members run. */
+  /** Returns why a member exited unexpectedly, or undefined while all members are running. */
   failure(): string | undefined;
   /** Stops the members and removes their data. A second call does nothing. */
   stop(): Promise<void>;
 }
 
-/** Each that has a promise restarts all members, and resolves when they are healthy, with the clock's time at their start. */
+/** The async methods restart all members, wait until they are healthy, and resolve to the clock time of the restart. */
 export interface MemberData {
-  /** They hold from the next start on. */
+  /** Adds flags that take effect at the next start. */
   readonly addFlags: (flags: readonly string[]) => void;
-  /** Keeps a copy of their data. */
+  /** Saves a copy of the members' data. */
   readonly save: () => Promise<number>;
-  /** Goes back to that copy, or to no data if there is none. */
+  /** Restores the saved copy, or starts empty if there is none. */
   readonly reset: () => Promise<number>;
-  /** Deletes their data, but not the copy. `launcher` goes before the command of each, for this start only. */
+  /** Deletes the data but keeps the saved copy. `launcher` prefixes each member's command for this start only. */
   readonly clear: (launcher?: readonly string[]) => Promise<number>;
 }
 
-/** Faults for members started here, by the member's name. */
+/** Injects faults into started members, by member name. */
 export interface MemberFaults {
-  /** Sends SIGSTOP: the member keeps its connections but answers nothing. */
+  /** Sends SIGSTOP. The member keeps its connections open but stops responding. */
   pause(name: string): void;
   resume(name: string): void;
-  /** Sends SIGKILL and waits for the end. The data remains. */
+  /** Sends SIGKILL and waits for the exit. The data is kept. */
   kill(name: string): Promise<void>;
-  /** Sends SIGTERM and waits for the end. */
+  /** Sends SIGTERM and waits for the exit. */
   terminate(name: string): Promise<void>;
   /** Stops the member if it runs, and starts it again with its old data. Resolves when it is healthy. */
   restart(name: string): Promise<void>;
 }
 
-/** The members whose metrics tell about the cluster, also those that get no requests. */
+/** The members to scrape, including those that receive no requests. */
 export function membersWithMetrics({ members, others }: Pick<Target, 'members' | 'others'>): Member[] {
   return [...members.filter(({ isProxy }) => !isProxy), ...(others?.members ?? [])];
 }

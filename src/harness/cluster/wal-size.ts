@@ -1,11 +1,14 @@
-/** The disk space of the members' write-ahead logs. etcd has no metric for it. */
+/** Measures the disk usage of the members' WALs. etcd has no metric for it. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../host/tree.ts';
 import { largest, sum } from '../results/stats/index.ts';
 import type { Member } from './target.ts';
 
-/** The size of the largest WAL directory, with its preallocated files. Undefined unless each member has it in a known data directory. */
+/**
+ * Size of the largest WAL directory, including preallocated files. Undefined unless every member's WAL is in a known
+ * data directory.
+ */
 export function walSizeBytes(members: readonly Member[]): number | undefined {
   const sizes = members.flatMap(({ dataDir }) => {
     if (dataDir === undefined) return [];

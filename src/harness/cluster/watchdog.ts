@@ -1,11 +1,11 @@
-/** Leaves no member and no copy of a backup behind, even after `kill -9`. */
+/** Cleans up members and backup copies even after `kill -9`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { SHELL_FUNCTIONS } from '../host/own-folder.ts';
 
 /**
- * A shell script that kills the process groups of the members and removes their data once its standard input ends. Each input line replaces the list of
- * processes. Killed processes can still be writing when the directory is removed, so it tries several times.
+ * A shell script that kills the members' process groups and removes their data when its standard input closes. Each
+ * input line replaces the PID list. Killed processes can still be writing, so the removal is retried.
  *
  * Source: POSIX, Shell Command Language and Utilities.
  */
@@ -30,17 +30,17 @@ export interface Watchdog {
 }
 
 /**
- * Cleans up after this process if it is killed: its end of the pipe then closes. etcd itself cannot be made to notice that. On a
- * machine without a shell there is no watchdog, and everything else works.
+ * Starts a shell that cleans up when this process dies and the pipe closes. etcd itself cannot be made to detect that.
+ * On a host without a shell there is no watchdog, but everything else works.
  */
 export function startWatchdog(folder: string): Watchdog {
-  // In its own process group, so that Ctrl-C or a supervisor does not end it together with this process.
+  // Use a separate process group, so that Ctrl-C or a supervisor does not kill the watchdog along with this process.
   const shell = spawn('/bin/sh', ['-c', SCRIPT, 'etcdmark-guard', folder], {
     stdio: ['pipe', 'ignore', 'ignore'],
     detached: true,
   });
   const gone = once(shell, 'close').catch(() => undefined);
-  // Writing to a shell that has ended causes an error.
+  // Writing to a shell that has exited raises an error.
   shell.stdin.on('error', () => undefined);
   shell.unref();
   return {

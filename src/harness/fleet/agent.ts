@@ -1,8 +1,10 @@
 /**
- * The part of etcdmark that runs on other hosts, for `fleet probe` and for load generators. It reads requests from its standard input and writes answers to its standard
- * output, one JSON document a line. It listens only while the round trips between the hosts are measured.
+ * The agent that runs on remote hosts, for `fleet probe` and load generators. It reads requests from standard input and
+ * writes responses to standard output, one JSON document per line. It listens on a port only while peer RTT is
+ * measured.
  *
- * It ends, and removes its files, when its input ends or is silent for too long: then the machine that started it is gone.
+ * The agent removes its files and exits when its input closes or stays idle too long, which means that the coordinator
+ * is gone.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
@@ -33,45 +35,45 @@ import type { Environment, Probe } from '../results/run/index.ts';
 import { startGeneratorHere, type FromWorker, type GeneratorProcess, type ToWorker } from '../runner/index.ts';
 
 interface AtPath {
-  /** By default the directory of the host's own etcd. */
+  /** Defaults to the directory of the host's etcd. */
   readonly path?: string | undefined;
 }
 
 export type HostProbeOptions = Omit<ProbeOptions, 'path'> & AtPath;
 
-/** What a host can be asked. Each request has one answer. */
+/** The agent's RPCs. Each request gets exactly one response. */
 export interface AgentCalls {
-  /** Only keeps the agent alive. */
+  /** Keeps the agent alive. */
   ping: (request: object) => unknown;
-  /** Whether an etcd runs on the disk under `path`, and how its cluster is. */
+  /** Reports whether etcd is running on the disk under `path`, and its health. */
   member: (request: AtPath) => Promise<MemberState>;
-  /** Answers at the port of etcd's peers, so that other hosts can measure the round trip, unless an etcd does already. */
+  /** Listens on the peer port so that other hosts can measure the RTT, unless etcd is already listening there. */
   listen: (request: { readonly port: number }) => unknown;
-  /** The round trip to another host. */
+  /** Measures the RTT to another host. */
   roundTrip: (request: { readonly address: string }) => Promise<PeerRtt>;
   endListen: (request: object) => unknown;
-  /** Every minute, the progress is the Probe so far. */
+  /** Runs a probe. Once per minute, the progress callback receives the partial Probe. */
   probe: (request: HostProbeOptions, onProgress: (progress: AgentProgress | Probe) => void) => Promise<Probe>;
-  /** Stops the running probe, which then answers with what it has. */
+  /** Stops the running probe, which then returns a partial result. */
   stop: (request: object) => unknown;
-  /** Begins a few syncs per second on the disk under `path`. */
+  /** Starts the shared storage check: a few fsyncs per second on the disk under `path`. */
   beginTurns: (request: AtPath) => unknown;
   setHeavy: (request: { readonly isOn: boolean }) => unknown;
-  /** The median sync in ms since the last call. */
+  /** Returns the median fsync latency since the previous call. */
   takeMedian: (request: object) => Promise<{ readonly medianMs: number | null }>;
   endTurns: (request: object) => unknown;
-  /** The clock of this host, to be compared with the caller's. */
+  /** Returns this host's clock, for estimating the offset from the caller's. */
   clock: (request: object) => Promise<{ readonly nowMs: number }>;
-  /** Starts a load generator process and passes on its messages. Answers when the process has ended. */
+  /** Starts a load generator process and forwards its messages. Responds when the process exits. */
   generate: (
     request: { readonly generator: number },
     onMessage: (message: Packed<FromWorker>) => void,
   ) => Promise<{ readonly reason: string }>;
-  /** Passes a message to a load generator process. Without a message, the process is killed. */
+  /** Forwards a message to a load generator process, or kills the process if there is no message. */
   tell: (request: { readonly generator: number; readonly message?: Packed<ToWorker> }) => unknown;
 }
 
-/** A message that JSON cannot hold, as text. */
+/** A message that JSON cannot represent, serialized as base64. */
 export type Packed<Message> = string & { readonly packed?: Message };
 
 export function pack<Message>(message: Message): Packed<Message> {
@@ -83,10 +85,10 @@ export function unpack<Message>(text: Packed<Message>): Message {
 }
 
 export interface MemberState {
-  /** What shows that an etcd runs here; absent if none does. */
+  /** Evidence that etcd is running on this host. Absent if it is not. */
   readonly evidence?: string;
   readonly health?: MemberHealth;
-  /** Why the etcd could not be asked. */
+  /** Why etcd's health could not be read. */
   readonly unreadable?: string;
 }
 
@@ -114,13 +116,13 @@ export interface AgentOptions {
   readonly environment: Environment;
   /** Aborted by Ctrl-C or SIGTERM. */
   readonly signal: AbortSignal;
-  /** The other end may be another release, so it gets a judged probe, whose format is stable. */
+  /** The coordinator may be a different release, so it receives a judged probe, whose format is stable. */
   readonly probeResult: (measured: MeasuredProbe) => Probe;
-  /** The processes of the host are not visible from here. */
+  /** The agent runs in a container and cannot see the host's processes. */
   readonly isContainer: boolean;
 }
 
-/** The other side sends something every ten seconds. */
+/** The coordinator sends a ping every ten seconds. */
 const SILENCE_MS = 60_000;
 
 /** Resolves when the input has ended and all files are removed. */
@@ -140,7 +142,7 @@ export async function serveAgent(options: AgentOptions): Promise<void> {
     const answered = answer(line, calls, send).finally(() => running.delete(answered));
     running.add(answered);
   });
-  // The connection is gone: nobody reads the answers.
+  // An output error means that the connection is gone.
   output.on('error', close);
   await new Promise<void>((resolve) => lines.once('close', resolve));
   silence.cancel();
@@ -150,12 +152,12 @@ export async function serveAgent(options: AgentOptions): Promise<void> {
   await Promise.all([calls.endTurns({}), calls.endListen({})]);
 }
 
-/** Where etcd answers on a control-plane node: kubeadm's port for metrics, then the port for clients. */
+/** Metrics URLs on a control-plane node: kubeadm's metrics port, then the client port. */
 const METRICS_URLS = ['http://127.0.0.1:2381', 'http://127.0.0.1:2379'];
 const CLIENT_PORT = 2379;
 const PEER_PORT = 2380;
 
-/** An etcd in the same network, found by its ports. */
+/** Detects an etcd in the same network namespace by its ports. */
 function listeningEtcd(tree: Tree): LiveEtcd | undefined {
   const listeners = listenersOf(tree, 'self');
   const port = [CLIENT_PORT, PEER_PORT].find((one) => listeners.some((listener) => listener.port === one));
@@ -181,7 +183,7 @@ function agentCalls({ clock, environment, isContainer, probeResult }: AgentOptio
   let turns: Turns | undefined;
   let listening: Server | undefined;
   let found: { readonly etcd: LiveEtcd | undefined } | undefined;
-  // Asked once a second, so the processes are searched only once.
+  // This is called once per second, so the process search is cached.
   const etcdAt = (path: string): LiveEtcd | undefined =>
     (found ??= { etcd: liveEtcdAt(path) ?? (isContainer ? listeningEtcd(hostTree()) : undefined) }).etcd;
   let directory: string | undefined;
@@ -199,7 +201,7 @@ function agentCalls({ clock, environment, isContainer, probeResult }: AgentOptio
       }
     },
     listen: async ({ port }) => {
-      // No answer of this server depends on what it is asked.
+      // The server ignores the request and always sends an empty response.
       listening = createServer((_, response) => response.end());
       listening.maxConnections = 100;
       listening.listen(port);

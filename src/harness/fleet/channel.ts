@@ -11,32 +11,32 @@ import { attempt } from '../host/tree.ts';
 
 export type Request<Name extends keyof AgentCalls> = Parameters<AgentCalls[Name]>[0];
 export type Answer<Name extends keyof AgentCalls> = Awaited<ReturnType<AgentCalls[Name]>>;
-/** Gets what a call reports before its answer. */
+/** Receives the progress messages that precede a response. */
 type OnProgress<Name extends keyof AgentCalls> = Parameters<AgentCalls[Name]>[1];
 
 export interface Agent {
-  /** As the user named it. */
+  /** The host name as the user typed it. */
   readonly host: string;
-  /** Its address for other members. */
+  /** The address at which other members reach this host. */
   readonly address: string | undefined;
   call<Name extends keyof AgentCalls>(
     name: Name,
     request: Request<Name>,
     onProgress?: OnProgress<Name>,
   ): Promise<Answer<Name>>;
-  /** Ends the agent. Resolves when it is gone. */
+  /** Stops the agent and waits for it to exit. */
   close(): Promise<void>;
 }
 
-/** The hosts that can be used, and why the others cannot. */
+/** The connected agents, and an error for each host that failed. */
 export interface StartedAgents {
   readonly agents: readonly Agent[];
   readonly failed: readonly { readonly host: string; readonly error: string }[];
-  /** Ends all agents and removes what was made for them. */
+  /** Stops all agents and deletes the resources created for them. */
   readonly close: () => Promise<void>;
 }
 
-/** What a measurement with several agents gets from its caller. */
+/** Dependencies of a measurement across several agents. */
 export interface FleetEnvironment {
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -48,17 +48,17 @@ interface AgentConnection {
   readonly host: string;
   readonly child: ChildProcessByStdio<Writable, Readable, Readable>;
   readonly clock: Clock;
-  /** Why the connection ended, from what the process wrote to its standard error. */
+  /** Explains a closed connection from the child's standard error. */
   readonly explain: (stderr: string, exitCode: number | null) => string;
-  /** Gets what is not from the agent, such as the greeting of a login shell. */
+  /** Receives output that is not from the agent, such as a login banner. */
   readonly onText?: (line: string) => void;
 }
 
-/** The agent ends after a minute without a request. */
+/** The agent exits after a minute without a request. */
 const PING_MS = 10_000;
-/** After a minute without an answer, the host is gone. kubectl does not notice that. */
+/** A host that is silent for this long is considered down. kubectl does not detect that by itself. */
 const SILENCE_MS = 60_000;
-/** The agent needs this long to stop a probe and remove its files, even on a slow disk. */
+/** Time for the agent to stop a probe and remove its files, even on a slow disk. */
 const CLOSE_MS = 20_000;
 const STDERR_CHARACTERS = 4_096;
 
@@ -73,12 +73,12 @@ export function connectAgent({ host, child, clock, explain, onText }: AgentConne
   let nextId = 1;
   let stderr = '';
   let failure: OperationError | undefined;
-  /** Undefined until the agent runs: the program may take long to arrive. */
+  /** Undefined until the agent first responds, because copying the executable can take a long time. */
   let heardMs: number | undefined;
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     stderr = (stderr + text).slice(-STDERR_CHARACTERS);
   });
-  // The end of the process says more than an error of its pipe.
+  // Ignore pipe errors, because the process exit gives a better message.
   child.stdin.on('error', () => undefined);
   const fail = (why: string): void => {
     failure ??= new OperationError(why);
@@ -92,7 +92,7 @@ export function connectAgent({ host, child, clock, explain, onText }: AgentConne
     });
   });
   createInterface({ input: child.stdout }).on('line', (line) => {
-    // The shell of a host may write something too.
+    // The host's shell may also write to standard output.
     const message = line.startsWith('{"id":') ? attempt(() => JSON.parse(line) as AgentMessage) : undefined;
     const one = message && waiting.get(message.id);
     if (message === undefined) onText?.(line);

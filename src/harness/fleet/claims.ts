@@ -1,16 +1,16 @@
-/** Why a claim gets no volume, and what is left of a volume when its claim is gone. */
+/** Explains why a PVC stays Pending, and reports volumes that remain after their PVC is deleted. */
 import { shellWord } from '../../common/base/shell.ts';
 import type { Leftover } from '../results/fleet.ts';
 import { quantityOf } from './class-manifest.ts';
 import type { KubernetesEvent } from './kubectl.ts';
 
-/** What `kubectl get pvc -o json` tells about one claim, as far as it is used. */
+/** The fields of `kubectl get pvc -o json` that etcdmark uses. */
 export interface KubernetesClaim {
   readonly spec: { readonly volumeName?: string };
   readonly status?: { readonly capacity?: { readonly storage?: string } };
 }
 
-/** The same for `kubectl get pv -o json`. */
+/** The fields of `kubectl get pv -o json` that etcdmark uses. */
 export interface KubernetesVolume {
   readonly metadata: { readonly name: string; readonly annotations?: Readonly<Record<string, string>> };
   readonly spec: { readonly persistentVolumeReclaimPolicy?: string; readonly claimRef?: { readonly name: string } };
@@ -19,23 +19,23 @@ export interface KubernetesVolume {
 
 export interface WaitingPod {
   readonly isScheduled: boolean;
-  /** The oldest first. */
+  /** Events are sorted oldest first. */
   readonly podEvents: readonly KubernetesEvent[];
   readonly claimEvents: readonly KubernetesEvent[];
-  /** Undefined if there is none yet, or it may not be read. */
+  /** Undefined if the PVC does not exist yet or is not readable. */
   readonly claim: KubernetesClaim | undefined;
   readonly volumeBytes: number;
-  /** Undefined if they may not be listed. */
+  /** Undefined without permission to list StorageClasses. */
   readonly knownClasses: readonly string[] | undefined;
 }
 
 export interface PendingReason {
   readonly text: string;
-  /** Waiting does not help. */
+  /** True if waiting longer cannot help. */
   readonly isFinal: boolean;
 }
 
-/** Source of the messages: Kubernetes 1.34, the controllers of persistent and ephemeral volumes, and the scheduler's volume binding. */
+/** Message source: Kubernetes 1.34, the persistent and ephemeral volume controllers and the scheduler's volume binding. */
 export function pendingReason(waiting: WaitingPod): PendingReason | undefined {
   const { isScheduled, podEvents, claim, claimEvents } = waiting;
   const warnings = podEvents.filter(({ type }) => type === 'Warning');
@@ -82,7 +82,7 @@ function unboundReason(
   }
   if (scheduling.includes('find available persistent volumes')) {
     const why = `the StorageClass has no available ${size} volume and provisions none on the eligible nodes (${scheduling}): ${next}`;
-    // A full node may have the volume, and get room.
+    // A node that lacks resources may have the volume, and resources may free up.
     return pending(why, !scheduling.includes('Insufficient'));
   }
   if (failure !== '') return pending(`provisioning failed (${failure})`, false);
@@ -95,17 +95,17 @@ function unboundReason(
   );
 }
 
-/** Whether Kubernetes is about to delete this volume, or to offer it again. */
+/** Whether Kubernetes is about to delete or recycle this volume. */
 export function isBeingReclaimed({ spec, status }: KubernetesVolume): boolean {
   return spec.persistentVolumeReclaimPolicy !== 'Retain' && status?.phase !== 'Failed';
 }
 
-/** A command for the user to type. */
+/** Formats a kubectl command for the user to run. */
 export function kubectlCommand(flags: readonly string[], ...args: readonly string[]): string {
   return ['kubectl', ...flags, ...args].map(shellWord).join(' ');
 }
 
-/** `flags` name the cluster. */
+/** `flags` select the cluster. */
 export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, flags: readonly string[]): Leftover {
   const { name, annotations } = metadata;
   const patch = (change: object): string =>
@@ -118,7 +118,7 @@ export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, fla
     };
   }
   const stays = `Volume ${name} was kept because its reclaim policy is Retain.`;
-  // Deleting only the object would leave the storage behind it, and its bill.
+  // Deleting only the PV object would leave the backing storage, which is still billed.
   if (annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined) {
     return {
       text: `${stays} To delete the volume and its backing storage:`,
@@ -132,8 +132,8 @@ export function volumeLeftover({ metadata, spec, status }: KubernetesVolume, fla
 }
 
 /**
- * For a user who may not list volumes. Without the right to read claims, the name is unknown too. The volume may have been there
- * before, so the command only looks, and it is for an administrator's own kubeconfig.
+ * Used when the user cannot list volumes. If PVCs are unreadable too, `name` is unknown. The volume may predate the
+ * probe, so the command is read-only, and it omits the user's flags because an administrator runs it.
  */
 export function unseenLeftover(name: string | undefined, job: string): Leftover {
   const volume = name === undefined ? `the volume of PVC ${job}-*` : `volume ${name}`;

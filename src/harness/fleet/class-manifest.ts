@@ -20,7 +20,7 @@ import type { NodeRequirement } from './nodes.ts';
 export interface ClaimOptions {
   readonly classes: readonly string[];
   readonly volumeBytes: number;
-  /** Empty for any node. */
+  /** Node requirements. An empty list allows any node. */
   readonly nodes: readonly NodeRequirement[];
   readonly tolerated: readonly string[];
 }
@@ -28,14 +28,14 @@ export interface ClaimOptions {
 interface ClassJobOptions
   extends Omit<ClaimOptions, 'classes'>, Pick<JobOptions, 'name' | 'image' | 'args' | 'stdin' | 'deadlineS' | 'keptS'> {
   readonly storageClass: string;
-  /** OpenShift gives each namespace its own users and groups, and refuses others. */
+  /** OpenShift assigns user and group ranges per namespace, and rejects other IDs. */
   readonly isOpenShift: boolean;
 }
 
 const COMPONENT = { key: 'app.kubernetes.io/component', value: 'storage-class' };
 const VOLUME = 'disk';
 
-/** Source: Kubernetes, "Ephemeral Volumes": the pod owns the claim, so that it goes with the pod, whatever ends that. */
+/** The pod owns the PVC, so the PVC is deleted however the pod ends. Source: Kubernetes, "Ephemeral Volumes". */
 export function classJob(options: ClassJobOptions): object {
   const { name, storageClass, volumeBytes, nodes, tolerated, image, args, stdin, isOpenShift } = options;
   const labels = { ...labelsOf(name), [COMPONENT.key]: COMPONENT.value };
@@ -48,18 +48,18 @@ export function classJob(options: ClassJobOptions): object {
   return jobOf(frame, {
     securityContext: {
       runAsNonRoot: true,
-      // A new volume belongs to root, until the kubelet gives it to fsGroup.
+      // A new volume belongs to root until the kubelet applies fsGroup.
       ...(!isOpenShift && { runAsUser: NOBODY, runAsGroup: NOBODY, fsGroup: NOBODY }),
       seccompProfile: { type: 'RuntimeDefault' },
     },
     ...(nodes.length > 0 && { affinity: { nodeAffinity: nodeAffinityOf(nodes) } }),
-    // Not the taint of control planes: a local volume there may share its disk with a running etcd.
+    // Control-plane taints are not tolerated, because a local volume there may share its disk with a running etcd.
     ...(tolerated.length > 0 && { tolerations: tolerated.map((key) => ({ key, operator: 'Exists' })) }),
     containers: [
       {
         name: 'probe',
         ...imageFields(image),
-        // Kubernetes would replace $(NAME), and reads $$ as one $.
+        // Escape $ as $$, or Kubernetes would expand $(NAME).
         args: args.map((word) => word.split('$').join('$$')),
         ...(stdin && { stdin: true, stdinOnce: true }),
         securityContext: SECURITY,
@@ -77,25 +77,25 @@ export function claimNameOf(pod: string): string {
 
 const SUFFIXES = { Gi: 2 ** 30, G: 1e9, Mi: 2 ** 20, M: 1e6, '': 1 };
 
-/** Exactly this size, as Kubernetes writes it. */
+/** Formats an exact size as a Kubernetes quantity. */
 export function quantityOf(sizeBytes: number): string {
   const wholeBytes = Math.ceil(sizeBytes);
   const [suffix, unitBytes] = Object.entries(SUFFIXES).find(([, each]) => wholeBytes % each === 0)!;
   return `${wholeBytes / unitBytes}${suffix}`;
 }
 
-/** Assumed: enough to write the probe's files on a very slow volume. */
+/** Source: assumed; enough to write the probe's files on a very slow volume. */
 const FILES_S = 600;
 
-/** The longest life of a pod. It matters if nobody is left to remove a pod whose claim stays Pending. */
+/** Maximum pod lifetime. This cleans up a pod with a Pending PVC if etcdmark is no longer running. */
 export function lifeS(durationS: number = DEFAULT_THRESHOLDS.alertWindow.value): number {
   return Math.ceil(START_MS / 1_000 + durationS + FILES_S);
 }
 
-/** A Job's name is at most 63 characters, and the host name of its pod adds two. */
+/** A Job name is limited to 63 characters, and the pod's hostname adds two. */
 const MOST_NAME_CHARACTERS = 61;
 
-/** Jobs for people who apply them themselves. `flags` are for `etcdmark probe`. */
+/** Job manifests for users to apply themselves. `flags` are passed to `etcdmark probe`. */
 export function printedClassJobs(
   options: ClaimOptions & Pick<JobOptions, 'image'> & { readonly namespace: string | undefined },
   flags: readonly string[],

@@ -1,8 +1,9 @@
 /**
- * Load generators on other machines. Each is the same process as on this machine; its messages travel through the agent of its host.
+ * Runs load generators on remote hosts. Each is the same process as a local generator, with its messages relayed by the
+ * host's agent.
  *
- * All work by the clock of this machine, so that one start time holds for all, and a watch can measure the delivery of a write that
- * another machine sent.
+ * All generators use the coordinator's clock, so that they share one start time and a watch can measure the delivery of
+ * a write from another host.
  */
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
@@ -10,12 +11,15 @@ import type { RemoteGenerators, StartGenerator, ToWorker } from '../runner/index
 import { pack, unpack } from './agent.ts';
 import type { Agent } from './channel.ts';
 
-/** The smallest of these round trips counts. Source: assumed; one of them meets no queue. */
+/** The clock offset is taken from the fastest of these round trips. Source: assumed; at least one sees no queueing. */
 const ROUND_TRIPS = 20;
-/** Source: assumed; less than the response time limit of every profile. */
+/** Source: assumed; below the latency SLO of every profile. */
 const MOST_SKEW_MS = 10;
 
-/** `count` load generators, in turn on all hosts. Throws OperationError if the clock of a host cannot be compared well enough. */
+/**
+ * Assigns `count` load generators to the hosts round-robin. Throws OperationError if the clock offsets are too
+ * uncertain.
+ */
 export async function generatorsOn(agents: readonly Agent[], count: number, clock: Clock): Promise<RemoteGenerators> {
   const clocks = await Promise.all(agents.map((agent) => compareClocks(agent, clock)));
   const [first = 0, second = 0] = clocks.map(({ errorMs }) => errorMs).sort((a, b) => b - a);
@@ -32,7 +36,7 @@ export async function generatorsOn(agents: readonly Agent[], count: number, cloc
     const { aheadMs } = clocks[i % agents.length]!;
     const start: StartGenerator = ({ onMessage, onExit }) => {
       const generator = generators++;
-      // If the agent is gone, the answer of `generate` says so.
+      // If the agent is gone, the `generate` call reports it.
       const tell = (message?: ToWorker): void =>
         void agent
           .call('tell', { generator, ...(message === undefined ? {} : { message: pack(message) }) })
@@ -52,7 +56,7 @@ export async function generatorsOn(agents: readonly Agent[], count: number, cloc
   return { places, startSkewMs };
 }
 
-/** How far the clock of this machine is ahead of the host's, and how wrong that can be: by half of a round trip. */
+/** Estimates how far the local clock is ahead of the host's. The error is at most half the RTT. */
 async function compareClocks(agent: Agent, clock: Clock): Promise<{ aheadMs: number; errorMs: number }> {
   let best = { aheadMs: 0, errorMs: Infinity };
   for (let i = 0; i < ROUND_TRIPS; i++) {

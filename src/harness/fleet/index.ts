@@ -1,12 +1,11 @@
 /**
- * Work on other hosts: measures the disks of all members of a cluster and judges them together, and starts load generators.
+ * Remote operations: probes the disks of all members of a cluster, and starts load generators.
  *
- *   agent.ts         runs on each host and does what it is asked
- *   ssh.ts           starts it over ssh, kubernetes.ts in pods; channel.ts talks to it
- *   probe-fleet.ts   decides what is measured when
- *   probe-classes.ts measures StorageClasses instead of hosts; claims.ts explains their claims
- *   document.ts      the result and its verdict
- *   generators.ts    load generators on the hosts
+ *   agent.ts         runs on each host and serves requests
+ *   ssh.ts           starts agents over ssh (kubernetes.ts: in pods); channel.ts is the connection to an agent
+ *   probe-fleet.ts   schedules the measurements
+ *   probe-classes.ts probes StorageClasses instead of hosts; claims.ts explains PVC problems
+ *   generators.ts    runs load generators on the hosts
  */
 export { serveAgent } from './agent.ts';
 export type { Agent, FleetEnvironment, StartedAgents } from './channel.ts';

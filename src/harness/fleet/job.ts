@@ -1,6 +1,6 @@
 /**
- * Runs a Job, connects to the agents in its pods, and removes it. An agent ends when its connection ends, and Kubernetes removes the
- * finished Job with its pods, also if this process is gone.
+ * Creates a Job, connects to the agents in its pods, and deletes it. An agent exits when its connection closes, and
+ * Kubernetes then deletes the finished Job and its pods even if this process is gone.
  */
 import { randomBytes } from 'node:crypto';
 import type { Clock } from '../../common/base/clock.ts';
@@ -17,13 +17,13 @@ export interface KubernetesOptions extends KubectlOptions {
   readonly onNotice: (text: string) => void;
 }
 
-/** What every Job of agents has. If this process is gone, Kubernetes removes the finished Job after `keptS`. */
+/** Settings common to all agent Jobs. If this process is gone, Kubernetes deletes the finished Job after `keptS`. */
 export const AGENT_JOB = { args: ['fleet', 'agent'], stdin: true, keptS: 30 };
 
 export const POLL_MS = 1_000;
-/** Assumed: long enough to pull the image over a slow network. */
+/** Source: assumed; long enough to pull the image over a slow network. */
 export const START_MS = 180_000;
-/** Without pods for this long, the reason is in the events. */
+/** If no pod exists after this long, look for the reason in the events. */
 const NO_PODS_MS = 5_000;
 
 export function jobName(): string {
@@ -45,17 +45,17 @@ interface StartedJob {
   readonly name: string;
   readonly job: object;
   readonly count: number;
-  /** What to remove from a node that was down at the end. */
+  /** Cleanup advice for a node that is down when the Job is deleted. */
   readonly leftover: string;
-  /** What to do if the cluster refuses the pods for this reason. */
+  /** Returns advice for when the cluster rejects the pods with this reason. */
   readonly refusalHint: (why: string) => string;
-  /** Asked again and again about a pod that waits. An answer ends the wait, as the reason of its failure. */
+  /** Polled for each waiting pod. Returning a reason ends the wait and fails the pod. */
   readonly whyHopeless?: (pod: StartedPod, waitedMs: number) => Promise<string | undefined>;
-  /** The last chance to look at what belongs to the Job. */
+  /** Called just before the Job is deleted, while its resources can still be read. */
   readonly beforeRemoval?: () => Promise<void>;
 }
 
-/** Creates the Job and connects to the agents in its pods. `placesOf` says what runs where. */
+/** Creates the Job and connects to the agents in its pods. `placesOf` maps the pods to hosts. */
 export async function startJob(
   started: StartedJob,
   options: KubernetesOptions,
@@ -73,7 +73,7 @@ export async function startJob(
     try {
       await kubectl.run(remove);
     } catch {
-      // A node that is gone never confirms the end of its pod.
+      // A node that is down never confirms that its pod terminated.
       const left = await kubectl.list<KubernetesPod>('pods', '--selector', selectorOf(name));
       for (const { metadata, spec } of left) {
         onNotice(`${spec.nodeName ?? metadata.name}: the pod did not terminate. ${leftover}`);
@@ -114,12 +114,12 @@ export async function startJob(
 
 export interface StartedPod {
   readonly name: string;
-  /** Undefined while no node has been found for it. */
+  /** Undefined until the pod is scheduled. */
   readonly node: string | undefined;
   readonly state: PodState;
 }
 
-/** The pods, as soon as each one runs or has failed. */
+/** Waits until every pod is running or has failed, or the start times out. */
 async function startedPods(
   { name: job, count, refusalHint, whyHopeless }: StartedJob,
   { clock, signal, image }: KubernetesOptions,

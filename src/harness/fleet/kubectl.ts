@@ -1,4 +1,4 @@
-/** `kubectl` does the talking to a cluster, so that kubeconfig, contexts and logins work as the user knows them. */
+/** Calls the cluster through `kubectl`, so that kubeconfig, contexts and authentication work as users expect. */
 import { spawn } from 'node:child_process';
 import { execa } from 'execa';
 import type { Clock } from '../../common/base/clock.ts';
@@ -8,7 +8,7 @@ import { connectAgent, type Agent } from './channel.ts';
 export interface KubectlOptions {
   /** `--context` and `--kubeconfig` for kubectl. */
   readonly flags: readonly string[];
-  /** By default that of the context. */
+  /** Defaults to the context's namespace. */
   readonly namespace: string | undefined;
 }
 
@@ -22,7 +22,7 @@ export interface KubernetesEvent {
 export interface Kubectl {
   run(args: readonly string[], input?: string): Promise<string>;
   list<Item>(...args: readonly string[]): Promise<Item[]>;
-  /** The oldest first. Empty if they cannot be read. */
+  /** Returns events oldest first, or an empty list if they cannot be read. */
   events(...args: readonly string[]): Promise<KubernetesEvent[]>;
   attach(host: string, pod: string, clock: Clock): Agent;
 }
@@ -35,7 +35,7 @@ export function scopeFlags({ flags, namespace }: KubectlOptions): string[] {
 export function kubectlFor(options: KubectlOptions): Kubectl {
   const global = scopeFlags(options);
   const run = async (args: readonly string[], input = ''): Promise<string> => {
-    // Its own process group, so that Ctrl-C does not end it before it has cleaned up.
+    // Use a separate process group, so that Ctrl-C does not kill kubectl during cleanup.
     const { stdout, stderr, exitCode, failed, code } = await execa('kubectl', [...global, ...args], {
       cleanup: false,
       input,

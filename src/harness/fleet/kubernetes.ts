@@ -8,14 +8,14 @@ import { admissionText, directoryOnNodes, generatorJob, HOST_NAME, probeJob } fr
 import { nodeDistribution, ROLE_LABELS, unusable, type KubernetesNode } from './nodes.ts';
 
 export interface NodeOptions extends KubernetesOptions {
-  /** Selects the nodes by their labels; by default those that run etcd. */
+  /** A node label selector. Defaults to the nodes that run etcd. */
   readonly selector: string | undefined;
   readonly distribution: DistributionId | undefined;
   readonly path: string | undefined;
   readonly tolerated: readonly string[];
 }
 
-/** Kubernetes ends the pods after this time, if they have not ended by themselves. */
+/** Kubernetes terminates any pods that are still running after this time. */
 const DEADLINE_S = 86_400;
 
 /** Throws OperationError if there is no node to measure or the cluster refuses the Job. */
@@ -60,7 +60,7 @@ export async function startOnNodes(options: NodeOptions): Promise<StartedAgents>
   return { ...started, failed: [...failed, ...started.failed] };
 }
 
-/** The nodes of the first selector that has any. */
+/** Returns the nodes of the first selector that matches any. */
 async function firstNodes(kubectl: Kubectl, selectors: readonly string[]): Promise<KubernetesNode[]> {
   for (const selector of selectors) {
     const nodes = await kubectl.list<KubernetesNode>('nodes', '--selector', selector);
@@ -71,7 +71,7 @@ async function firstNodes(kubectl: Kubectl, selectors: readonly string[]): Promi
   );
 }
 
-/** Load generators on any nodes. Throws OperationError if the cluster refuses the Job. */
+/** Starts load generator pods on any nodes. Throws OperationError if the cluster rejects the Job. */
 export async function startGeneratorPods(count: number, options: KubernetesOptions): Promise<StartedAgents> {
   const name = jobName();
   const job = generatorJob({ ...AGENT_JOB, name, completions: count, image: options.image, deadlineS: DEADLINE_S });

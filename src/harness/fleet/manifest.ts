@@ -1,44 +1,47 @@
-/** The Kubernetes Job that runs a program on each of several nodes. */
+/** Builds the Kubernetes Jobs that run etcdmark on several nodes. */
 import { DISTRIBUTIONS, type DistributionId } from '../host/distributions.ts';
 import { LIVE_RATE_PER_S } from '../probe/index.ts';
 import { SERVER_TAINTS, roleLabel, type NodeRequirement } from './nodes.ts';
 
 export interface JobOptions {
   readonly name: string;
-  /** By default the nodes on which the distribution runs etcd. */
+  /** Defaults to the nodes on which the distribution runs etcd. */
   readonly nodes?: readonly NodeRequirement[] | undefined;
   readonly completions: number;
-  /** kubeadm if it is not given. */
+  /** Defaults to kubeadm. */
   readonly distribution?: DistributionId | undefined;
   readonly image: string | undefined;
-  /** The directory for etcd's data on the nodes; by default that of the distribution. */
+  /** The etcd data directory on the nodes. Defaults to the distribution's. */
   readonly path: string | undefined;
-  /** The arguments of the program; the folder on the node's disk is at `MOUNT`. */
+  /** Arguments for etcdmark. The probe directory is mounted at `MOUNT`. */
   readonly args: readonly string[];
   /** Keeps the standard input open, for an agent. */
   readonly stdin: boolean;
   readonly tolerated: readonly string[];
   readonly deadlineS: number;
-  /** How long the finished Job stays if nobody removes it. */
+  /** Time to live of the finished Job. */
   readonly keptS: number;
 }
 
-/** Where the new folder on the node's disk is in the container. */
+/** Mount point of the probe directory in the container. */
 export const MOUNT = '/disk';
 const PARENT = '/parent';
 export const HOST_NAME = 'kubernetes.io/hostname';
 
-/** A bare name would be pulled from Docker Hub, where anybody but this project could publish it. So the default is only used if a node has it. */
+/**
+ * The default image is never pulled. A bare name would resolve to Docker Hub, where anyone could publish an image with
+ * that name.
+ */
 export function imageFields(image: string | undefined): object {
   return { image: image ?? 'etcdmark', imagePullPolicy: image === undefined ? 'Never' : 'IfNotPresent' };
 }
 
 /**
- * The container sees only a new folder beside etcd's data. A second one removes this folder when the first has ended, for whatever
- * reason; Kubernetes ends it last, because it is a sidecar.
+ * The probe container mounts only a new directory next to etcd's data. A sidecar, which Kubernetes terminates last,
+ * removes that directory however the probe ends.
  *
- * The folder has no `type`, or the kubelet would make it before the pull. containerd and CRI-O make it with its container, and so only
- * after a third one has shown that the image runs etcdmark on this node.
+ * The hostPath has no `type`, because the kubelet would then create it before pulling the image. containerd and CRI-O
+ * create it along with the probe container, after an init container has verified that the image runs on this node.
  */
 export function probeJob(options: JobOptions): object {
   const { name, distribution, image, args, stdin, tolerated } = options;
@@ -46,14 +49,14 @@ export function probeJob(options: JobOptions): object {
   const { nodeRole = 'control-plane' } = DISTRIBUTIONS[distribution ?? 'kubeadm'];
   const labels = labelsOf(name);
   const { nodes = [{ key: roleLabel(nodeRole), operator: 'Exists' }] } = options;
-  // SELinux keeps the usual type of containers from writing to a hostPath.
+  // SELinux prevents the default container type from writing to a hostPath.
   const seLinux = distribution === 'openshift' && { seLinuxOptions: { type: 'spc_t' } };
-  // The kubelet of Talos does not see etcd's directory, so its check of the type would fail.
+  // The Talos kubelet cannot see etcd's directory, so the hostPath type check would fail.
   const checked = distribution !== 'talos' && { type: 'Directory' };
   const security = { runAsUser: 0, ...SECURITY, ...seLinux };
   const resources = { requests: { cpu: '10m', memory: '64Mi' }, limits: { memory: '256Mi' } };
   return jobOf(options, {
-    // The round trips between the nodes, and the metrics of their etcd, need the network of the node.
+    // Measuring peer RTT and reading etcd's metrics require the host network.
     hostNetwork: true,
     affinity: {
       nodeAffinity: nodeAffinityOf(nodes),
@@ -102,7 +105,7 @@ export function directoryOnNodes({
   return path ?? DISTRIBUTIONS[distribution].dataDirectory;
 }
 
-/** Load generators, spread over all nodes that take pods. Every namespace allows them. */
+/** A Job that spreads load generators over all schedulable nodes. It needs no special privileges. */
 export function generatorJob(options: JobFrame & Pick<JobOptions, 'image' | 'args'>): object {
   const { name, image, args } = options;
   return jobOf(options, {
@@ -173,13 +176,16 @@ export function jobOf({ name, completions, deadlineS, keptS, labels = labelsOf(n
   };
 }
 
-/** Assumed: time to read the results of a Job that somebody has applied. */
+/** Source: assumed; time for the user to read the results of a manually applied Job. */
 export const READ_WITHIN_S = 86_400;
 
-/** Source: etcd's FAQ, on the largest cluster. */
+/** Source: the etcd FAQ on maximum cluster size. */
 const MOST_MEMBERS = 7;
 
-/** A Job for people who apply it themselves: it needs no agent, and measures one node after another. `flags` are for `etcdmark probe`. */
+/**
+ * A Job for users to apply themselves. It needs no agent and probes one node at a time. `flags` are passed to `etcdmark
+ * probe`.
+ */
 export function standaloneJob(
   options: Pick<JobOptions, 'image' | 'path' | 'distribution' | 'nodes' | 'tolerated'>,
   flags: readonly string[] = [],
@@ -204,7 +210,7 @@ export function standaloneJob(
   });
 }
 
-/** What has to be allowed before the Job can run. The user decides about that. */
+/** Explains the permissions that the Job needs. Granting them is left to the user. */
 export function admissionText(namespace: string, isOpenShift: boolean): string {
   const allow = isOpenShift
     ? `If no security context constraint allows them: oc adm policy add-scc-to-user privileged -z default -n ${namespace}`
@@ -212,7 +218,7 @@ export function admissionText(namespace: string, isOpenShift: boolean): string {
   return `The Job requires a namespace that allows hostPath volumes and hostNetwork. ${allow}`;
 }
 
-/** What `kubectl get pods -o json` tells about one pod, as far as it is used. */
+/** The fields of `kubectl get pods -o json` that etcdmark uses. */
 export interface KubernetesPod {
   readonly metadata: { readonly name: string };
   readonly spec: { readonly nodeName?: string };
@@ -237,7 +243,7 @@ interface ContainerStatus {
 export type PodState =
   { readonly kind: 'running' } | { readonly kind: 'waiting' } | { readonly kind: 'failed'; readonly why: string };
 
-/** A failure is one that does not end by waiting. */
+/** A pod counts as failed only if waiting cannot help. */
 export function podState({ metadata, status }: KubernetesPod, image: string | undefined): PodState {
   const statuses = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   for (const { state } of statuses) {

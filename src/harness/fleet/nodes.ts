@@ -1,8 +1,8 @@
-/** Which nodes of a Kubernetes cluster run etcd, of which distribution, and whether a pod can run there. */
+/** Identifies etcd nodes and their distribution, and checks whether a pod can run on them. */
 import { UsageError } from '../../common/base/errors.ts';
 import type { DistributionId } from '../host/distributions.ts';
 
-/** What `kubectl get nodes -o json` tells about one node, as far as it is used. */
+/** The fields of `kubectl get nodes -o json` that etcdmark uses. */
 export interface KubernetesNode {
   readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> };
   readonly spec: {
@@ -18,19 +18,22 @@ export interface KubernetesNode {
 
 export const roleLabel = (role: string): string => `node-role.kubernetes.io/${role}`;
 
-/** The most exact first: k3s and RKE2 can have control-plane nodes without etcd. `master` is the name before Kubernetes 1.24. */
+/**
+ * Most specific first, because k3s and RKE2 can have control-plane nodes without etcd. `master` predates Kubernetes
+ * 1.24.
+ */
 export const ROLE_LABELS = ['etcd', 'control-plane', 'master'].map(roleLabel);
-/** Source: the guides of RKE2 and k3s for high availability, which keep workloads off their servers with the last one. */
+/** Source: the RKE2 and k3s high availability guides, which taint servers with CriticalAddonsOnly. */
 export const SERVER_TAINTS = [...ROLE_LABELS, 'CriticalAddonsOnly'];
 
-/** k3s and RKE2 end their version with their name, as in v1.31.4+k3s1. Undefined for others, whose nodes are like kubeadm's. */
+/** k3s and RKE2 append their name to the version, as in v1.31.4+k3s1. Returns undefined for kubeadm-like nodes. */
 export function nodeDistribution({ metadata, status }: KubernetesNode): DistributionId | undefined {
   if (metadata.labels?.['node.openshift.io/os_id'] !== undefined) return 'openshift';
   if (status.nodeInfo?.osImage?.startsWith('Talos') === true) return 'talos';
   return (['k3s', 'rke2'] as const).find((id) => status.nodeInfo?.kubeletVersion?.includes(`+${id}`));
 }
 
-/** Why a pod cannot run on this node, and what to do; undefined if it can. */
+/** Returns why a pod cannot run on this node, with a remedy, or undefined if it can. */
 export function unusable(
   { metadata: { name }, spec, status }: KubernetesNode,
   tolerated: readonly string[],
@@ -51,7 +54,10 @@ export interface NodeRequirement {
   readonly values?: readonly string[];
 }
 
-/** A selector as kubectl takes it, for the scheduler: then nobody has to list the nodes. Source: Kubernetes, "Labels and Selectors". */
+/**
+ * Converts a kubectl selector to node affinity, so that listing nodes is not required. Source: Kubernetes, "Labels and
+ * Selectors".
+ */
 export function parseNodeSelector(selector: string): NodeRequirement[] {
   return selector.split(/,(?![^(]*\))/).map((part): NodeRequirement => {
     const [, not, bare] = /^\s*(!?)\s*([\w./-]+)\s*$/.exec(part) ?? [];

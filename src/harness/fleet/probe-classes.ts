@@ -1,6 +1,6 @@
 /**
- * Measures a new volume of each StorageClass. Each is removed before the next is claimed: classes may share a backend, and the quota
- * of a namespace may allow only one claim.
+ * Probes a new volume of each StorageClass. Each volume is deleted before the next is requested, because classes may
+ * share a backend and the namespace quota may allow only one PVC.
  */
 import { definedOf } from '../../common/base/defined.ts';
 import { errorMessage } from '../../common/base/errors.ts';
@@ -34,17 +34,17 @@ import { kubectlFor, scopeFlags, type Kubectl, type KubernetesEvent } from './ku
 import { MOUNT } from './manifest.ts';
 import { probeHost } from './probe-fleet.ts';
 
-/** Assumed: the controllers have acted on a new claim by then, and the quota no longer counts the one before. */
+/** Source: assumed; by then, the controllers have processed the new PVC and the quota no longer counts the previous one. */
 const SETTLE_MS = 10_000;
-/** Assumed: enough for a provisioner to detach and delete a volume. */
+/** Source: assumed; enough for a provisioner to detach and delete a volume. */
 const RECLAIM_MS = 60_000;
-/** Assumed, for the time left: a volume is made and attached, and later removed. */
+/** Estimated time to create, attach and delete a volume, for the progress display. Source: assumed. */
 const CLAIM_S = 30;
 
 interface Cluster extends KubernetesOptions, ClaimOptions {
   readonly kubectl: Kubectl;
   readonly isOpenShift: boolean;
-  /** Undefined if they may not be listed. */
+  /** Undefined without permission to list StorageClasses. */
   readonly knownClasses: readonly string[] | undefined;
 }
 
@@ -56,7 +56,7 @@ export async function probeClasses(
   kubectl: Kubectl = kubectlFor(options),
 ): Promise<MeasuredHost[]> {
   const isOpenShift = (await kubectl.run(['api-versions'])).includes('security.openshift.io/');
-  // Only for messages: volumes that were made by hand can have a class for which there is no object.
+  // The list is used only in messages, because manually created volumes can have a class with no StorageClass object.
   const known = await kubectl.list<{ metadata: { name: string } }>('storageclasses').catch(() => undefined);
   const cluster = { ...options, kubectl, isOpenShift, knownClasses: known?.map(({ metadata }) => metadata.name) };
   const measured: MeasuredHost[] = [];
@@ -129,13 +129,13 @@ async function probeClass(
   return { ...measured, claim: facts, ...definedOf({ leftover }) };
 }
 
-/** Undefined if there is none, or it may not be read. */
+/** Returns undefined if the PVC does not exist or is not readable. */
 async function claimOf(job: string, kubectl: Kubectl): Promise<KubernetesClaim | undefined> {
   const claims = await kubectl.list<KubernetesClaim>('pvc', '--selector', selectorOf(job)).catch(() => []);
   return claims[0];
 }
 
-/** Says once what the pod waits for, and gives it up if that cannot come or the time is over. */
+/** Reports each new reason why the pod is waiting, and gives up on a permanent error or a timeout. */
 function pendingWatch(
   storageClass: string,
   job: string,
@@ -171,14 +171,17 @@ function pendingWatch(
   };
 }
 
-/** What is left of the volume of a Job that was removed. `wasScheduled` shows that there was one, even if its name is unknown. */
+/**
+ * Checks whether the volume of a deleted Job remains. `wasScheduled` implies that a volume existed, even if its name is
+ * unknown.
+ */
 async function leftoverOf(
   job: string,
   name: string | undefined,
   wasScheduled: boolean,
   { kubectl, clock, flags }: Cluster,
 ): Promise<Leftover | undefined> {
-  // A volume that was being made at the end has its claim's name, although the claim never had the volume's.
+  // A volume that was still being provisioned references its PVC, although the PVC was never bound to it.
   const which = name === undefined ? [] : ['--field-selector', `metadata.name=${name}`];
   const startMs = clock.nowMs();
   for (;;) {

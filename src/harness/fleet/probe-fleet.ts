@@ -11,9 +11,9 @@ import { findSharedStorage, sharedStorageStep } from './shared-storage.ts';
 
 export interface FleetPlan {
   readonly probe: HostProbeOptions;
-  /** All disks at the same time, after a search for shared storage. Refused where an etcd runs. */
+  /** Check for shared storage, then probe all disks in parallel. Not allowed if etcd is running on any host. */
   readonly allAtOnce: boolean;
-  /** The port for the round trips between the hosts. */
+  /** The port for measuring peer RTT. */
   readonly peerPort: number;
 }
 
@@ -72,10 +72,13 @@ export async function probeHost(
   }
 }
 
-/** How often the members are asked for their leader during a probe. */
+/** Interval between leader checks during a probe. */
 const WATCH_MS = 1_000;
 
-/** Before each probe, and once a second during it, the members are asked for their leader. If it changes, the rest is not probed. */
+/**
+ * Checks the leader before each probe and once per second during it. If the leader changes, the remaining hosts are
+ * skipped.
+ */
 async function oneAfterAnother(
   agents: readonly Agent[],
   members: ReadonlyMap<Agent, MemberState>,
@@ -94,14 +97,14 @@ async function oneAfterAnother(
       );
     }
   }
-  // If the host itself is gone, its etcd is too.
+  // An unreachable host counts as an unresponsive etcd.
   const ask = (agent: Agent): Promise<MemberState> =>
     agent.call('member', { path }).catch((error: unknown) => ({ unreadable: errorMessage(error) }));
-  /** What is wrong with the cluster; undefined if nothing is. */
+  /** Returns the cluster's problem, or undefined if it is healthy. */
   const trouble = async (): Promise<string | undefined> => {
     for (const agent of watched) {
       const first = await ask(agent);
-      // One answer may be late on a busy machine.
+      // Retry once, because a single response may be late on a busy host.
       const { health, unreadable } = first.health === undefined ? await ask(agent) : first;
       if (health === undefined) return `etcd on ${agent.host} is not responding (${unreadable})`;
       if (!health.hasLeader) return `etcd on ${agent.host} has no leader`;
@@ -139,7 +142,7 @@ async function oneAfterAnother(
   return hosts;
 }
 
-/** Between all pairs, in both directions. Hosts without a known address are left out. */
+/** Measures the RTT of every pair in both directions. Hosts without a known address are skipped. */
 async function roundTrips(
   agents: readonly Agent[],
   { peerPort }: FleetPlan,

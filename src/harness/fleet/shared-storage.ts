@@ -1,8 +1,8 @@
 /**
- * Which hosts share one storage backend: those that slow each other down.
+ * Detects hosts that share a storage backend by checking whether they slow each other down.
  *
- * In each round, the hosts take turns to write heavily, while all of them go on with a few syncs per second. The syncs of a host
- * during another one's turn are compared with its syncs during the rounds' quiet times.
+ * In each round, one host at a time writes heavily while all hosts issue a few fsyncs per second. A host's fsync
+ * latency during another host's turn is compared with its latency during the quiet periods.
  */
 import { errorMessage } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
@@ -11,15 +11,18 @@ import { median } from '../results/stats/index.ts';
 import type { Agent, FleetEnvironment } from './channel.ts';
 
 export interface Round {
-  /** The median sync of each host while nobody wrote heavily, in ms. */
+  /** Median fsync latency of each host while no host wrote heavily. */
   readonly quietMs: Readonly<Record<string, number>>;
-  /** The same during the turn of each host: `busyMs[writer][host]`. */
+  /** Median fsync latency during each writer's turn, as `busyMs[writer][host]`. */
   readonly busyMs: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
-/** Assumed: a shared device gives each of two writers about half. Less than this may be the network or the hypervisor's processor. */
+/**
+ * Source: assumed; two writers on a shared device get about half each. A smaller slowdown may be the network or the
+ * hypervisor.
+ */
 const SLOWER = 1.5;
-/** Assumed: smaller differences come from the processor. */
+/** Source: assumed; smaller differences are CPU noise. */
 const SLOWER_MS = 0.2;
 
 /** The pairs of hosts that slow each other down, each in both directions and in most rounds. */
@@ -38,7 +41,7 @@ function slows(writer: string, host: string, rounds: readonly Round[]): boolean 
   if (quiet.length === 0 || busy.length === 0) return false;
   const usualMs = median(quiet);
   const isSlower = (ms: number): boolean => ms > usualMs * SLOWER && ms - usualMs > SLOWER_MS;
-  // One round may be disturbed by something else, in either direction.
+  // Tolerate one noisy round, in either direction.
   return (
     isSlower(median(busy)) &&
     busy.filter(isSlower).length >= busy.length - 1 &&
@@ -46,17 +49,17 @@ function slows(writer: string, host: string, rounds: readonly Round[]): boolean 
   );
 }
 
-/** Without the largest value, if there are several. */
+/** Drops the largest value if there are at least three. */
 function trimmed(values: readonly number[]): readonly number[] {
   return values.length < 3 ? values : [...values].sort((a, b) => a - b).slice(0, -1);
 }
 
 const ROUNDS = 4;
-/** After a heavy load begins or ends, requests are still in the queues of the storage. */
+/** Time for the storage queues to settle after heavy writes start or stop. */
 const SETTLE_MS = 300;
 const LEAST_TURN_MS = 1_500;
 const MOST_TURN_MS = 4_000;
-/** A turn is long enough for this many syncs. */
+/** A turn should be long enough for this many fsyncs. */
 const SYNCS_PER_TURN = 12;
 
 const SEARCHING = 'checking for shared storage';
@@ -65,12 +68,12 @@ function turnsOf(agents: readonly Agent[]): number {
   return ROUNDS * (agents.length + 1);
 }
 
-/** On quick disks. One more turn finds out how long the others must be. */
+/** The estimate assumes fast disks. An extra initial turn calibrates the turn length. */
 export function sharedStorageStep(agents: readonly Agent[]): Step {
   return { phase: SEARCHING, aboutS: ((turnsOf(agents) + 1) * (LEAST_TURN_MS + SETTLE_MS)) / 1_000 };
 }
 
-/** Undefined if the search failed or was interrupted. */
+/** Returns undefined if the check failed or was interrupted. */
 export async function findSharedStorage(
   agents: readonly Agent[],
   path: string | undefined,

@@ -1,7 +1,8 @@
 /**
- * Starts the agent on a host over ssh. The host needs no Node: the program is carried over as one file, checked, and removed again.
+ * Starts the agent on a host over ssh. The host does not need Node.js: a single executable is copied, verified and
+ * removed afterward.
  *
- * `ssh` is the system's own, so that names, keys, users and jump hosts come from the user's configuration.
+ * The system's `ssh` is used, so that host names, keys, users and jump hosts come from the user's configuration.
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -14,19 +15,20 @@ import { connectAgent, type Agent } from './channel.ts';
 import { ownName, SHELL_FUNCTIONS } from '../host/own-folder.ts';
 import { AS_OWNER } from '../probe/index.ts';
 
-/** The program as it is sent. */
+/** The compressed executable that is sent to the hosts. */
 export interface Program {
   readonly zipped: Buffer;
   readonly sha256: string;
-  /** As `uname -sm` writes it. */
+  /** The target platform, in the format of `uname -sm`. */
   readonly machine: string;
 }
 
 /**
- * Runs on the host. The arguments are the size of the sent program, its hash, the machine that it is for, the connection, and the name
- * of its folder. It contains no single quote, exclamation mark or newline, so that every login shell passes it on unchanged.
+ * The bootstrap script for the host. Its arguments are the executable's compressed size, hash and platform, the ssh
+ * connection, and the directory name. It must contain no single quote, exclamation mark or newline, so that every login
+ * shell passes it through unchanged.
  *
- * When the connection ends, the agent reads the end of its input and ends too. Then the folder is removed.
+ * When the connection closes, the agent reads EOF and exits, and the directory is removed.
  */
 const SCRIPT = [
   'umask 077',
@@ -36,7 +38,7 @@ const SCRIPT = [
   'trap "exit 1" HUP INT TERM PIPE',
   'm=$(uname -sm)',
   '[ "$m" = "$3" ] || fail "this host is $m, but the executable was built for $3: build it on a matching host and pass it with --executable"',
-  // A temporary folder may forbid programs.
+  // A temporary directory may be mounted noexec.
   'for t in "${TMPDIR:-/tmp}" /var/tmp "$HOME"; do make_own "$t/$5" 2>/dev/null || continue; cp /bin/sh "$own/etcdmark" && "$own/etcdmark" -c : 2>/dev/null && break; remove_own; own=; done',
   '[ -n "$own" ] || fail "cannot install the agent: no permission or space to run it from /tmp, /var/tmp or the home directory"',
   'head -c "$1" | gzip -dc >"$own/etcdmark" || fail "failed to copy the executable to the host"',
@@ -57,7 +59,7 @@ const ELF = Buffer.from('\x7fELF', 'latin1');
 /** `e_machine` in the header of an ELF file. Source: elf(5). */
 const MACHINES: Readonly<Record<number, string>> = { 62: 'Linux x86_64', 183: 'Linux aarch64' };
 
-/** Reads the executable file and packs it, once for all hosts. */
+/** Reads and compresses the executable once for all hosts. */
 export async function readProgram(path: string): Promise<Program> {
   let bytes: Buffer;
   try {
@@ -75,15 +77,15 @@ export async function readProgram(path: string): Promise<Program> {
   };
 }
 
-/** Throws OperationError with what ssh or the host said. */
+/** Throws OperationError with the message from ssh or the host. */
 export async function startOverSsh(host: string, options: SshOptions): Promise<Agent> {
   const { program, clock, signal, sudo } = options;
   const words = [program.zipped.length, program.sha256, `"${program.machine}"`, '"$SSH_CONNECTION"', ownName('work')];
   const command = `${sudo ? 'sudo -n ' : ''}sh -c '${SCRIPT}' sh ${words.join(' ')}`;
-  // A question would wait for ever, because several hosts are asked at once.
+  // Disable prompts, which would hang because several hosts are contacted at once.
   const settings = ['BatchMode=yes', 'ConnectTimeout=15', 'ServerAliveInterval=5', 'ServerAliveCountMax=3'];
   const flags = settings.flatMap((setting) => ['-o', setting]);
-  // Its own process group: Ctrl-C must not end ssh before the agent has removed its files.
+  // Use a separate process group, so that Ctrl-C does not kill ssh before the agent has removed its files.
   const child = spawn('ssh', ['-T', ...flags, '--', host, command], {
     stdio: ['pipe', 'pipe', 'pipe'],
     detached: true,
@@ -117,7 +119,7 @@ export async function startOverSsh(host: string, options: SshOptions): Promise<A
   return { ...agent, call, address };
 }
 
-/** What to do about the messages of ssh and sudo. */
+/** Remedies for common ssh and sudo errors. */
 const HINTS: readonly (readonly [RegExp, (host: string) => string])[] = [
   [/Permission denied/, (host) => `load your key with ssh-add, or install it with: ssh-copy-id ${host}`],
   [/Host key verification failed/, (host) => `accept the host key first: ssh ${host}`],

@@ -1,6 +1,6 @@
 /**
- * Watches one disk for as long as it runs: a sync every second, and their latencies as metrics for Prometheus. This shows what a probe
- * cannot see, such as a neighbour at night or the end of burst credits.
+ * Monitors a disk continuously with one fsync per second, and exports the latencies to Prometheus. This catches what a
+ * short probe misses, such as a noisy neighbor at night or exhausted burst credits.
  */
 import { once } from 'node:events';
 import type { Disk } from '../../common/base/disk.ts';
@@ -14,13 +14,16 @@ export interface WatchOptions {
   readonly port: number;
   readonly disk: Disk;
   readonly signal: AbortSignal;
-  /** Called when the metrics can be read. */
+  /** Called once the metrics endpoint is listening. */
   readonly onListening: (port: number) => void;
 }
 
 const RATE_PER_S = 1;
 
-/** The bounds of etcd’s own histogram, so that both can be compared. Source: etcd 3.6, server/storage/wal/metrics.go. */
+/**
+ * The same buckets as etcd's histogram, so that the two are comparable. Source: etcd 3.6,
+ * server/storage/wal/metrics.go.
+ */
 const BOUNDS_S = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i);
 
 /** Resolves when the signal aborts. Throws OperationError if the disk fails or the port is taken. */
@@ -43,7 +46,7 @@ export async function watchDisk({ path, port, disk, signal, onListening }: Watch
 
 interface FsyncHistogram {
   readonly add: (ms: number) => void;
-  /** In the text format of Prometheus. */
+  /** Renders the Prometheus text format. */
   readonly text: () => string;
 }
 

@@ -1,4 +1,4 @@
-/** What uses the disk: the kernel's disk counters, and processes that write. */
+/** Disk activity: the kernel's disk counters and per-process writes. */
 import { processesOf } from './running-etcds.ts';
 import { numberAfter, type Tree } from './tree.ts';
 
@@ -66,7 +66,7 @@ export function processWrites(tree: Tree): WriteCounts {
   return writers;
 }
 
-/** The processes that wrote at least `minBytes` between the two counts, the largest first, without the process `own`. */
+/** The top processes that wrote at least `minBytes` between the two samples, excluding the PID `own`. */
 export function otherWriters(before: WriteCounts, after: WriteCounts, own: number, minBytes = 65_536): Writer[] {
   return [...after.values()]
     .map((writer) => ({

@@ -1,6 +1,6 @@
 /**
- * The block devices under a filesystem, from the mounted one down to the disks: partitions, LVM, LUKS, multipath, RAID, loop devices
- * and virtual disks. From sysfs only, without root.
+ * Resolves the block device stack under a filesystem: partitions, LVM, LUKS, multipath, RAID, loop devices and virtual
+ * disks. Uses only sysfs and does not require root.
  *
  * Source: kernel Documentation/ABI (sysfs-block, sysfs-block-dm), Documentation/admin-guide/md.rst.
  */
@@ -13,12 +13,12 @@ export interface BlockDevice {
   /** The name in the kernel, such as `nvme0n1p2` or `dm-0`. */
   readonly name: string;
   readonly kind: LayerKind;
-  /** The name for people: of the LVM or LUKS device, the RAID level, or the file of a loop device. */
+  /** A display name: the LVM or LUKS device name, the RAID level, or a loop device's backing file. */
   readonly label?: string;
   readonly below: readonly BlockDevice[];
 }
 
-/** Properties of one disk from the kernel; undefined if it does not report them. */
+/** Disk properties from sysfs. Properties that the kernel does not report are undefined. */
 export interface DiskProperties {
   readonly name: string;
   readonly model: string | undefined;
@@ -40,7 +40,7 @@ export function deviceByNumber(tree: Tree, major: number, minor: number): BlockD
   return target === undefined ? undefined : device(tree, basename(target), 0);
 }
 
-/** The device for a mount source such as /dev/sda1 or /dev/mapper/vg-lv. For filesystems whose mounts have no device number. */
+/** Resolves a mount source such as /dev/sda1 or /dev/mapper/vg-lv, for filesystems whose mounts have no device number. */
 export function deviceBySource(tree: Tree, source: string): BlockDevice | undefined {
   if (!source.startsWith('/dev/')) return undefined;
   const name = basename(tree.link(source) ?? source);
@@ -67,7 +67,7 @@ function device(tree: Tree, name: string, depth: number): BlockDevice {
   return { name, kind: 'disk', below };
 }
 
-/** The prefix of its uuid shows which program created a device-mapper device. */
+/** The UUID prefix identifies the tool that created a device-mapper device. */
 function mapperKind(uuid: string): LayerKind {
   if (uuid.startsWith('LVM-')) return 'lvm';
   if (uuid.startsWith('CRYPT-')) return 'crypt';
@@ -90,7 +90,7 @@ export function layersOf(top: BlockDevice): BlockDevice[] {
   return [...found.values()];
 }
 
-/** A layer in words: `dm-0 (lvm vg-etcd)`. */
+/** Formats a layer, such as `dm-0 (lvm vg-etcd)`. */
 export function describeLayer({ name, kind, label }: BlockDevice): string {
   if (kind === 'disk') return name;
   return `${name} (${label === undefined ? kind : `${kind} ${label}`})`;

@@ -1,5 +1,5 @@
 /**
- * Limits of cgroups, in versions 1 and 2. Under a limit, a measurement shows the limit instead of the machine.
+ * Reads cgroup v1 and v2 limits. Under a limit, a measurement reflects the limit instead of the hardware.
  *
  * Source: kernel Documentation/admin-guide/cgroup-v2.rst, cgroup-v1/ and scheduler/sched-bwc.rst.
  */
@@ -7,7 +7,7 @@ import { definedOf } from '../../common/base/defined.ts';
 import { numberAfter, type Tree } from './tree.ts';
 import type { Volume } from '../results/run/index.ts';
 
-/** `cgroup` has the limit, and `device` is the disk as `major:minor`. */
+/** `cgroup` is the cgroup that sets the limit, and `device` is the disk as `major:minor`. */
 export type IoLimit = NonNullable<Volume['ioLimits']>[number];
 
 /** The limits that apply to this process on `devices` (as `major:minor`). */
@@ -27,7 +27,7 @@ export function ioLimits(tree: Tree, devices: readonly string[]): IoLimit[] {
   );
 }
 
-/** The smallest CPU and memory limits of this process; null if the machine itself is the limit. */
+/** The tightest CPU and memory limits of this process, or null if only the host limits it. */
 export function cgroupLimits(tree: Tree, machineBytes: number): Record<'cpuLimit' | 'memoryLimitBytes', number | null> {
   const cpus = cgroupsOf(tree, 'self', 'cpu').map(({ read }) => {
     const [quota, period] = read('cpu.max')?.split(' ') ?? [read('cpu.cfs_quota_us'), read('cpu.cfs_period_us')];
@@ -45,14 +45,14 @@ function smallest(limits: readonly number[], below: number): number | null {
   return real.length === 0 ? null : Math.min(...real);
 }
 
-/** Time that the limit of its cgroup, or of a parent such as its pod, kept the process from running. */
+/** CPU throttling time of the process's cgroup or an ancestor, such as its pod. */
 export function throttledSeconds(tree: Tree, pid: number): number | undefined {
   const each = cgroupsOf(tree, pid, 'cpu').flatMap(({ read }) => {
     const stat = read('cpu.stat');
     const [us, ns] = [numberAfter('throttled_usec', stat), numberAfter('throttled_time', stat)];
     return (us === undefined ? ns && ns / 1e9 : us / 1e6) ?? [];
   });
-  // Two limits can stop it at the same time, so their times are not added.
+  // Two limits can throttle the process at the same time, so take the maximum instead of the sum.
   return each.length === 0 ? undefined : Math.max(...each);
 }
 
@@ -61,7 +61,7 @@ interface Cgroup {
   readonly read: (file: string) => string | undefined;
 }
 
-/** The cgroup of a process, then its ancestors. A controller that no hierarchy of version 1 has belongs to version 2. */
+/** Returns the process's cgroup and its ancestors. A controller that is in no v1 hierarchy belongs to v2. */
 function cgroupsOf(tree: Tree, pid: number | 'self', controller: 'cpu' | 'memory' | 'blkio'): Cgroup[] {
   const lines = [...(tree.text(`/proc/${pid}/cgroup`) ?? '').matchAll(/^\d+:([^:]*):(.*)$/gm)];
   const pathIn = (name: string): string | undefined => lines.find((line) => line[1]!.split(',').includes(name))?.[2];

@@ -1,24 +1,24 @@
-/** The ways in which etcd is installed, and where each keeps its files. Their procedures are in runbook/vendors.ts. */
+/** The supported etcd distributions and their file locations. Their procedures are in runbook/vendors.ts. */
 
 export const DISTRIBUTION_IDS = ['kubeadm', 'k3s', 'rke2', 'openshift', 'talos', 'kubespray', 'systemd'] as const;
 export type DistributionId = (typeof DISTRIBUTION_IDS)[number];
 
 export interface Distribution {
   readonly name: string;
-  /** The default, which a running member may contradict. */
+  /** The default data directory. A running member may use a different one. */
   readonly dataDirectory: string;
-  /** Nodes with a member have the label node-role.kubernetes.io/ROLE. Absent if members need not be nodes. */
+  /** etcd nodes have the label node-role.kubernetes.io/ROLE. Absent if members need not be nodes. */
   readonly nodeRole?: string;
-  /** The `--format` in which its settings are changed. Absent if an operator owns them. */
+  /** The `--format` for this distribution's settings. Absent if an operator manages them. */
   readonly settingsFormat?: string;
-  /** Where the settings of a stopped member are: a static pod, a configuration file or an environment file. */
+  /** The file with a stopped member's settings: a static pod manifest, configuration file or environment file. */
   readonly settingsFile?: string;
   readonly certificates?: {
-    /** Matches the path of etcd's CA certificate, after the name of the program if that is known. */
+    /** Matches the path of etcd's CA certificate, prefixed with the process name if known. */
     readonly mark: RegExp;
     readonly folder: string;
     readonly caCert: RegExp;
-    /** For clients, the best first. */
+    /** Client certificates, in order of preference. */
     readonly cert: readonly RegExp[];
   };
 }
@@ -50,7 +50,7 @@ export const DISTRIBUTIONS: Readonly<Record<DistributionId, Distribution>> = {
     settingsFormat: 'kubeadm-v1beta4',
     settingsFile: '/etc/kubernetes/manifests/etcd.yaml',
     certificates: {
-      // Kubespray has kubeadm keep them in ssl/.
+      // Kubespray configures kubeadm to store the certificates in ssl/.
       mark: /\/kubernetes\/(pki|ssl)\/etcd\//,
       folder: '/etc/kubernetes/pki/etcd',
       caCert: /^ca\.crt$/,
@@ -101,7 +101,7 @@ export const DISTRIBUTIONS: Readonly<Record<DistributionId, Distribution>> = {
   systemd: { name: 'plain etcd', dataDirectory: '/var/lib/etcd', settingsFormat: 'systemd' },
 };
 
-/** Every distribution keeps etcd's CA in a place of its own. Undefined for any other place. */
+/** Each distribution stores etcd's CA at a distinct path. Returns undefined for an unknown path. */
 export function distributionOf(caPath: string | undefined, program = ''): DistributionId | undefined {
   return DISTRIBUTION_IDS.find((id) => DISTRIBUTIONS[id].certificates?.mark.test(`${program} ${caPath ?? ''}`));
 }

@@ -1,4 +1,4 @@
-/** Facts about this machine for Run and Probe documents. */
+/** Collects host information for Run and Probe documents. */
 import { arch, availableParallelism, cpus, hostname, release, totalmem, type } from 'node:os';
 import type { Environment } from '../results/run/probe.ts';
 import { cgroupLimits } from './cgroup-limits.ts';
@@ -29,8 +29,8 @@ export function hostFacts(tree: Tree = hostTree()): Omit<Environment, 'etcdmark'
 }
 
 /**
- * The vendor and product of the virtual machine, or null on bare metal, and the cloud's name for its size. Amazon and Scaleway write that
- * into the firmware's tables; other clouds tell it only over the network.
+ * Reads the VM's vendor and product (null on bare metal) and the instance type. Amazon and Scaleway expose the instance
+ * type through DMI; other clouds provide it only over the network.
  */
 function machineOf(tree: Tree): Pick<Environment, 'virtualization' | 'instanceType'> {
   const vendor = tree.text('/sys/class/dmi/id/sys_vendor')?.trim() ?? '';

@@ -1,12 +1,12 @@
 /**
- * The settings and addresses of an etcd on this machine, from its command line, environment and configuration file, or from the
- * manifest of a static pod. A certificate of a container is read through /proc/PID/root.
+ * Reads the settings and addresses of a local etcd from its command line, environment, configuration file or static pod
+ * manifest. Files in a container are read through /proc/PID/root.
  */
 import { networkInterfaces } from 'node:os';
 import { parse } from 'yaml';
 import { type Tree, attempt } from './tree.ts';
 
-/** Values by the name of their flag. */
+/** Setting values by flag name. */
 export type EtcdSettings = ReadonlyMap<string, string>;
 
 interface EtcdProcess {
@@ -14,7 +14,7 @@ interface EtcdProcess {
   readonly dataDirectory?: string | undefined;
 }
 
-/** Where this machine reaches the member. */
+/** The URLs at which the member is reachable from this host. */
 export function ownUrls(settings: EtcdSettings, scheme = 'http'): { clientUrls: string[]; metricsUrls: string[] } {
   const urls = (list = ''): string[] => list.split(',').flatMap((url) => localUrl(url.trim()) ?? []);
   const client = settings.get('listen-client-urls') ?? `${scheme}://127.0.0.1:2379`;
@@ -22,14 +22,14 @@ export function ownUrls(settings: EtcdSettings, scheme = 'http'): { clientUrls: 
   return { clientUrls: urls(client), metricsUrls: [...new Set(metrics.flatMap((list) => urls(list)))] };
 }
 
-/** The name of a file of a process, which may run in a container or in another directory. */
+/** Translates a path as seen by a process, which may have a different root or working directory. */
 export function pathOnHost(tree: Tree, pid: number, path: string): string {
   if (!path.startsWith('/')) return `/proc/${pid}/cwd/${path}`;
   const inside = `/proc/${pid}/root${path}`;
   return [undefined, tree.text(path)].includes(tree.text(inside)) ? path : inside;
 }
 
-/** As in etcd, a flag wins over the environment, and with a configuration file neither counts. */
+/** As in etcd, flags override the environment, and a configuration file replaces both. */
 export function settingsOf(tree: Tree, { pid, dataDirectory }: EtcdProcess): EtcdSettings {
   const list = (file: string): string[] => (tree.text(`/proc/${pid}/${file}`) ?? '').split('\0');
   const typed = new Map([...variablesIn(list('environ')), ...flagsIn(list('cmdline'))]);
@@ -84,7 +84,7 @@ function asRecord(value: unknown): Record<string, unknown> {
   return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 }
 
-/** The URL to connect to; undefined if it does not lead to this machine. */
+/** Returns the URL to connect to, or undefined if it does not point to this host. */
 export function localUrl(text: string): string | undefined {
   if (!URL.canParse(text)) return undefined;
   const { protocol, hostname, port } = new URL(text);

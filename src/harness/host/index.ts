@@ -1,8 +1,8 @@
 /**
- * Facts about a volume and its use, from /proc and /sys only, without root.
+ * Information about a volume and its activity, read from /proc and /sys without root.
  *
- * All functions take a `Tree`, so that tests can use the recorded trees of other machines. What cannot be read is undefined, never
- * guessed.
+ * All functions take a `Tree`, so that tests can use recordings from other hosts. Unreadable values are undefined,
+ * never guessed.
  */
 export {
   countersBetween,

@@ -1,4 +1,4 @@
-/** The description of an etcd on this machine, running or stopped. It holds only what was found: the rest is undefined. */
+/** Describes a running or stopped etcd on this host. Values that could not be detected are undefined. */
 import { dirname } from 'node:path/posix';
 import { definedOf } from '../../common/base/defined.ts';
 import { DISTRIBUTION_IDS, DISTRIBUTIONS, distributionOf, type DistributionId } from './distributions.ts';
@@ -9,21 +9,21 @@ import type { Tree } from './tree.ts';
 
 export interface Installation {
   readonly distribution: DistributionId;
-  /** Undefined if it does not run. */
+  /** Undefined if etcd is stopped. */
   readonly pid?: number | undefined;
   readonly dataDirectory: string | undefined;
-  /** Only if the WAL is not in the data directory. */
+  /** Set only if the WAL is outside the data directory. */
   readonly walDirectory: string | undefined;
-  /** As this machine reaches them. */
+  /** Client URLs that are reachable from this host. */
   readonly clientUrls: readonly string[];
-  /** The best first. */
+  /** Metrics URLs, in order of preference. */
   readonly metricsUrls: readonly string[];
-  /** Paths of the files with which a client gets in. */
+  /** Paths to the files that a client needs in order to connect. */
   readonly certificates: { readonly caCert?: string; readonly cert?: string; readonly key?: string };
   readonly settings: EtcdSettings;
 }
 
-/** That of a distribution first: a node can also run the etcds of applications. */
+/** Lists the distribution's etcd first, because a node can also run etcd instances for applications. */
 export function localInstallations(tree: Tree): Installation[] {
   const running = runningEtcds(tree).map((live) => runningInstallation(tree, live));
   const plain = running.filter(({ distribution }) => distribution === 'systemd');
@@ -31,7 +31,7 @@ export function localInstallations(tree: Tree): Installation[] {
   return [...(managed.length > 0 ? managed : stoppedInstallations(tree)), ...plain];
 }
 
-/** The running member with this client address; undefined if it is on another machine. */
+/** Finds the running local member with this client URL. */
 export function installationAt(tree: Tree, url: string): Installation | undefined {
   const local = localUrl(url);
   return localInstallations(tree).find(({ pid, clientUrls, settings }) => {
@@ -41,10 +41,11 @@ export function installationAt(tree: Tree, url: string): Installation | undefine
   });
 }
 
-/** Where the etcd of this machine has its WAL, or will have it. */
+/** The directory that holds, or will hold, the WAL of this host's etcd. */
 export function etcdDirectory(tree: Tree): string {
   const [found] = localInstallations(tree);
-  // Only root can look into these folders. For others, an error there is better than a verdict about the wrong disk.
+  // Only root can read these directories. For other users, a permission error is better than a verdict on the wrong
+  // disk.
   const rancher = (['k3s', 'rke2'] as const).find((id) => tree.names(`/var/lib/rancher/${id}`).includes('server'));
   const { dataDirectory } = DISTRIBUTIONS[rancher ?? found?.distribution ?? 'systemd'];
   return found?.walDirectory ?? found?.dataDirectory ?? dataDirectory;
@@ -84,7 +85,7 @@ function stoppedInstallations(tree: Tree): Installation[] {
   });
 }
 
-/** Undefined if they are not there, or may not be listed. */
+/** Returns undefined if the certificates are missing or the directory is unreadable. */
 function clientCertificates(tree: Tree, id: DistributionId, at?: string): Installation['certificates'] | undefined {
   const names = DISTRIBUTIONS[id].certificates;
   if (names === undefined) return undefined;
@@ -99,7 +100,7 @@ function clientCertificates(tree: Tree, id: DistributionId, at?: string): Instal
   return { caCert: `${folder}/${caCert}`, cert: `${folder}/${cert}`, key: `${folder}/${keyOf(cert)}` };
 }
 
-/** The names of the files below a folder, relative to it. */
+/** Lists files recursively, relative to `folder`. */
 function filesIn(tree: Tree, folder: string, depth: number): string[] {
   return tree.names(folder).flatMap((name) => {
     const below = depth > 1 ? filesIn(tree, `${folder}/${name}`, depth - 1) : [];

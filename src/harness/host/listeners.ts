@@ -1,18 +1,18 @@
-/** The TCP ports on which something listens. Source: kernel Documentation/networking/proc_net_tcp.rst. */
+/** Lists listening TCP sockets. Source: kernel Documentation/networking/proc_net_tcp.rst. */
 import type { Tree } from './tree.ts';
 
 export interface Listener {
-  /** As in a URL: `127.0.0.1`, `[::]`. */
+  /** The address in URL form, such as `127.0.0.1` or `[::]`. */
   readonly host: string;
   readonly port: number;
   readonly uid: number;
-  /** What a descriptor of it links to: `socket:[12345]`. */
+  /** The link target of the socket's file descriptor, such as `socket:[12345]`. */
   readonly socket: string;
 }
 
 const LISTEN = '0A';
 
-/** Those of all processes in the network namespace of this one. Every user may read them. */
+/** Returns all listeners in the network namespace of `pid`. Any user can read them. */
 export function listenersOf(tree: Tree, pid: number | 'self'): Listener[] {
   const lines = ['tcp', 'tcp6'].flatMap((file) => (tree.text(`/proc/${pid}/net/${file}`) ?? '').split('\n'));
   return lines.flatMap((line) => {
@@ -23,7 +23,7 @@ export function listenersOf(tree: Tree, pid: number | 'self'): Listener[] {
   });
 }
 
-/** The kernel prints an address as words of 32 bits, in the byte order of the machine. */
+/** The kernel prints addresses as 32-bit words in host byte order. */
 function hostOf(hex: string): string {
   const words = Uint32Array.from(hex.match(/.{8}/g) ?? [], (word) => parseInt(word, 16));
   const bytes = Buffer.from(words.buffer);
@@ -31,7 +31,7 @@ function hostOf(hex: string): string {
   return new URL(`http://[${bytes.toString('hex').match(/.{4}/g)!.join(':')}]`).hostname;
 }
 
-/** Those that could accept a connection to a local address. */
+/** Returns the listeners that could accept a connection to a local URL. */
 export function listenersAt(listeners: readonly Listener[], { hostname, port, protocol }: URL): Listener[] {
   const named = hostname === 'localhost' ? ['127.0.0.1', '[::1]'] : [hostname];
   const hosts = [...named, '[::]', ...(hostname.startsWith('[') ? [] : ['0.0.0.0'])];
@@ -39,11 +39,11 @@ export function listenersAt(listeners: readonly Listener[], { hostname, port, pr
   return listeners.filter((one) => one.port === wanted && hosts.includes(one.host));
 }
 
-/** False if nothing shows it. */
+/** Returns false if there is no evidence either way. */
 export function isInOtherNetwork(tree: Tree, pid: number): boolean {
   const namespace = tree.link(`/proc/${pid}/ns/net`);
   if (namespace !== undefined) return namespace !== tree.link('/proc/self/ns/net');
-  // The namespace of another user's process cannot be read, but each socket is in only one.
+  // The namespace of another user's process is unreadable, but each socket belongs to exactly one namespace.
   const ours = new Set(listenersOf(tree, 'self').map(({ socket }) => socket));
   const its = listenersOf(tree, pid);
   return its.length > 0 && !its.some(({ socket }) => ours.has(socket));

@@ -1,4 +1,4 @@
-/** Finds the running etcds that use the same disk as a path, because a load there would slow them down. */
+/** Finds running etcd instances on the same disk as a path, because a workload there would slow them down. */
 import { realpathSync, statSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path/posix';
 import { type BlockDevice, disksUnder } from './block-devices.ts';
@@ -9,16 +9,16 @@ import { ANY_WAL, descriptorsOf, processesOf, programOf, runningEtcds, type Runn
 import { attempt, type Tree } from './tree.ts';
 
 export interface LiveEtcd {
-  /** What shows that etcd uses the disk, as a clause. */
+  /** Evidence that etcd uses the disk, as a clause. */
   readonly evidence: string;
-  /** Undefined if its process is not visible. */
+  /** Undefined if the process is not visible. */
   readonly pid?: number;
   readonly dataDirectory?: string | undefined;
-  /** A member that etcdmark has started, and will delete. */
+  /** True for a temporary member that etcdmark started. */
   readonly isTemporary?: boolean;
-  /** It may be on another disk, and more permissions would tell. */
+  /** The etcd may be on another disk, but confirming that requires root. */
   readonly needsRoot?: boolean;
-  /** Where it tells its metrics, if that is known from elsewhere. */
+  /** The etcd's metrics URLs, if they are already known. */
   readonly metricsUrls?: readonly string[];
 }
 
@@ -27,15 +27,15 @@ type DeviceOf = (path: string) => number | undefined;
 
 const deviceOnHost: DeviceOf = (path) => attempt(() => statSync(path).dev);
 
-/** Where a file is stored. Two files with a common name here share a disk. */
+/** Identifies the storage under a file. Two files share a disk if they have a name in common. */
 interface Storage {
-  /** Of its filesystem, and of the disks below that. */
+  /** Identifiers of the filesystem and the disks below it. */
   readonly names: readonly string[];
-  /** If not, it may be on any disk. */
+  /** If false, the file could be on any disk. */
   readonly isKnown: boolean;
 }
 
-/** `path` has its links resolved. An etcd whose disk cannot be seen counts, after those that are certainly here. */
+/** `path` must have its symlinks resolved. Instances whose disk is unknown are included, after the confirmed ones. */
 export function findLiveEtcds(tree: Tree, path: string, deviceOf = deviceOnHost): LiveEtcd[] {
   const here = storageOfPath(tree, path, deviceOf);
   const certain: LiveEtcd[] = [];
@@ -54,7 +54,7 @@ export function findLiveEtcds(tree: Tree, path: string, deviceOf = deviceOnHost)
   return [...found, ...membersOnPath(tree, path, deviceOf), ...hiddenProcesses(tree)];
 }
 
-/** With hidepid, only root and one group see the processes of other users, such as the first one. Source: proc(5). */
+/** With hidepid, only root and one group can see other users' processes, such as PID 1. Source: proc(5). */
 function hiddenProcesses(tree: Tree): LiveEtcd[] {
   const { options = [] } = mountOf(mountsOf(tree, 'self'), '/proc') ?? {};
   const isHidden = options.some((one) => /^hidepid=(?!0|off)/.test(one)) && programOf(tree, 1) === undefined;
@@ -62,10 +62,13 @@ function hiddenProcesses(tree: Tree): LiveEtcd[] {
   return isHidden ? [{ evidence, needsRoot: true }] : [];
 }
 
-/** In k3s it cannot be changed. Source: k3s-io/k3s, issue 11203. */
+/** The peer port is not configurable in k3s. Source: k3s-io/k3s, issue 11203. */
 const PEER_PORT = 2380;
 
-/** k3s runs etcd in its own process, unless it uses another database. Without its open files, the port of etcd's peers tells which. */
+/**
+ * k3s embeds etcd unless it uses another database. If its open files are unreadable, a listener on the peer port
+ * indicates etcd.
+ */
 function unreadableK3s(tree: Tree): RunningEtcd[] {
   return processesOf(tree)
     .filter((pid) => /^k3s(-server)?$/.test(programOf(tree, pid) ?? '') && descriptorsOf(tree, pid).length === 0)
@@ -91,14 +94,14 @@ function usesOf(tree: Tree, etcd: RunningEtcd, deviceOf: DeviceOf): { text: stri
   }));
 }
 
-/** For a directory in the settings of a process whose files cannot be read. Its mounts can. */
+/** Locates a configured directory of a process whose open files are unreadable, using its mount table. */
 function storageOfSetting(tree: Tree, pid: number, directory: string, deviceOf: DeviceOf): Storage {
   const its = mountOf(mountsOf(tree, pid), directory);
   if (its?.mountPoint === directory) return storageOf(tree, its, undefined);
   const ours = mountOf(mountsOf(tree, 'self'), directory);
   const isSameView = its === undefined || (numberOf(its) === numberOf(ours) && its.root === ours?.root);
   if (isSameView) return storageOfPath(tree, directory, deviceOf);
-  // A link that only the process sees may lead to another of its mounts.
+  // A symlink that only the process can see may point to another of its mounts.
   return { names: storageOf(tree, its, undefined).names, isKnown: false };
 }
 
@@ -108,7 +111,7 @@ function storageOfPath(tree: Tree, path: string, deviceOf: DeviceOf): Storage {
   return storageOf(tree, mountOf(mountsOf(tree, 'self'), attempt(() => realpathSync(path)) ?? path), device);
 }
 
-/** Partitions, logical volumes, subvolumes and datasets have numbers of their own, but share the disk or the pool. */
+/** Partitions, logical volumes, subvolumes and datasets have their own device numbers, but share a disk or pool. */
 function storageOf(tree: Tree, mount: Mount | undefined, device: number | undefined): Storage {
   const top = mount && deviceOfMount(tree, mountsOf(tree, 'self'), mount);
   const names = [
@@ -117,7 +120,7 @@ function storageOf(tree: Tree, mount: Mount | undefined, device: number | undefi
     top === undefined ? [] : diskNames(tree, top),
     mount?.filesystem === 'zfs' ? `pool ${mount.source.split('/')[0]}` : [],
   ].flat();
-  // Inside a container, the disk below its own files cannot be seen.
+  // A container cannot see the disk under its own overlay filesystem.
   const isHidden = mount?.filesystem === 'overlay' && top === undefined;
   return { names, isKnown: names.length > 0 && !isHidden };
 }
@@ -136,7 +139,7 @@ function numberOf(mount: Mount | undefined): string | undefined {
   return mount && `${mount.major}:${mount.minor}`;
 }
 
-/** From a container, etcd's process may be invisible, so the directory of a member on the path counts too. */
+/** etcd's process may be invisible from a container, so a member directory on the path also counts as a running etcd. */
 function membersOnPath(tree: Tree, path: string, deviceOf: DeviceOf): LiveEtcd[] {
   const hasWal = tree.names(path).some((name) => ANY_WAL.test(`/${name}`));
   const member = [`${path}/member`, /^(.*\/member)(\/.*)?$/.exec(path)?.[1]].find(

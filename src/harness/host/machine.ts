@@ -1,4 +1,4 @@
-/** What the kernel of this machine reports about its disks and its load. */
+/** Samples disk activity and resource pressure on this host. */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 import { countersBetween, diskCounters, otherWriters, processWrites, type Tree } from './index.ts';
@@ -7,9 +7,9 @@ import type { MemberInfo } from '../results/diagnosis/schema.ts';
 import { shareOfTime } from '../results/stats/index.ts';
 
 const INTERVAL_MS = 1_000;
-/** To read the writes of all processes takes milliseconds, so it is done less often. */
+/** Reading the write counters of all processes takes milliseconds, so it is done less often. */
 const WRITERS_EVERY = 5;
-/** A shorter delay of this program is not noticed, and does not matter. */
+/** Interval for measuring event loop lag. Shorter delays go unnoticed and do not matter. */
 const LAG_CHECK_MS = 50;
 
 export interface MachineWatch {
@@ -27,7 +27,7 @@ interface MachineOptions {
 
 export function watchMachine({ tree, clock, members, second }: MachineOptions): MachineWatch {
   const names = [...new Set(members.flatMap(({ local }) => local?.disks ?? []))];
-  // What is written to a volume (dm, md) arrives at a disk, and would count twice.
+  // Writes to dm and md volumes also appear on the underlying disk, and would be counted twice.
   const others = tree.names('/sys/block').filter((name) => !names.includes(name) && !/^(dm-|md)/.test(name));
   const samples: MachineSample[] = [];
   const own = new Set([process.pid, ...members.flatMap(({ local }) => local?.pid ?? [])]);
@@ -80,7 +80,7 @@ export function watchMachine({ tree, clock, members, second }: MachineOptions): 
   return { samples, stop: () => timer.cancel() };
 }
 
-/** Microseconds in which some process waited, since the start of the machine. Source: kernel Documentation/accounting/psi.rst. */
+/** Total stall time since boot in microseconds (PSI "some"). Source: kernel Documentation/accounting/psi.rst. */
 function pressure(tree: Tree): { cpu?: number; io?: number; memory?: number } {
   const total = (resource: string): number | undefined => {
     const text = /^some .*total=(\d+)/m.exec(tree.text(`/proc/pressure/${resource}`) ?? '')?.[1];

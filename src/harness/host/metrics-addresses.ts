@@ -1,4 +1,7 @@
-/** Where a running etcd may be asked for its metrics. Another program at the same address must get no request, and no certificate. */
+/**
+ * Finds the addresses at which a running etcd can safely be scraped. No request or certificate may go to another
+ * process at the same address.
+ */
 import { ownUrls, pathOnHost, settingsOf, type EtcdSettings } from './etcd-settings.ts';
 import { isInOtherNetwork, listenersAt, listenersOf, type Listener } from './listeners.ts';
 import type { LiveEtcd } from './live-etcd.ts';
@@ -11,7 +14,7 @@ export interface MetricsAddress {
   readonly key?: Buffer | undefined;
 }
 
-/** Those for metrics first, or why there is none. */
+/** The addresses, with dedicated metrics URLs first, or the reason why there are none. */
 export type MetricsAddresses = readonly MetricsAddress[] | { readonly unreadable: string };
 
 export function metricsAddresses(tree: Tree, live: LiveEtcd): MetricsAddresses {
@@ -32,7 +35,7 @@ export function metricsAddresses(tree: Tree, live: LiveEtcd): MetricsAddresses {
   );
 }
 
-/** The addresses in the settings at which only this process listens. */
+/** Returns the configured addresses on which only this process listens. */
 function listenedUrls(tree: Tree, pid: number, settings: EtcdSettings): string[] | { unreadable: string } {
   const listeners = listenersOf(tree, pid);
   const only = (urls: readonly string[], isIts: (listener: Listener) => boolean): string[] =>
@@ -46,8 +49,8 @@ function listenedUrls(tree: Tree, pid: number, settings: EtcdSettings): string[]
     return urls.length > 0 ? urls : { unreadable: 'etcd is not listening on any of its configured TCP addresses' };
   }
   if (!tree.text(`/proc/${pid}/cmdline`)) return { unreadable: 'the etcd process has exited' };
-  // etcd does not start unless it gets every address that it is told, so a listener of its user there is its own. The default does
-  // not count: the environment, which cannot be read either, may replace it.
+  // etcd does not start unless it can bind every configured address, so a listener there with the same UID must be
+  // etcd. The default address does not count, because the unreadable environment may override it.
   const told = ownUrls(new Map([['listen-client-urls', ''], ...settings])).metricsUrls;
   const uid = numberAfter('Uid', tree.text(`/proc/${pid}/status`));
   const urls = only(told, (listener) => listener.uid === uid);

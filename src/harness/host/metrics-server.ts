@@ -10,7 +10,10 @@ export interface MetricsServer {
   readonly close: () => void;
 }
 
-/** `scrape` returns the metrics in the text format. Without a host, it listens on all interfaces. Rejects if the address cannot be used. */
+/**
+ * Serves the text that `scrape` returns, on all interfaces unless a host is given. Rejects if the address is
+ * unavailable.
+ */
 export async function serveMetrics(
   address: { readonly host?: string; readonly port: number },
   scrape: () => string,

@@ -16,7 +16,7 @@ export interface Mount {
   readonly source: string;
 }
 
-/** Every user may read those of any process. */
+/** Any user can read the mount table of any process. */
 export function mountsOf(tree: Tree, pid: number | 'self'): Mount[] {
   return parseMounts(tree.text(`/proc/${pid}/mountinfo`) ?? '');
 }
@@ -51,7 +51,7 @@ export function parseMounts(mountinfo: string): Mount[] {
   });
 }
 
-/** The mount with this path. If several have the same mount point, the last one hides the others. */
+/** Finds the mount that contains `path`. If several share a mount point, the last one hides the others. */
 export function mountOf(mounts: readonly Mount[], path: string): Mount | undefined {
   let best: Mount | undefined;
   for (const mount of mounts) {
@@ -65,7 +65,7 @@ export function isWithin(path: string, directory: string): boolean {
   return directory === '/' || path === directory || path.startsWith(`${directory}/`);
 }
 
-/** Where this machine should have a filesystem. Source: fstab(5). */
+/** Lists the mount points that this host is configured to have. Source: fstab(5). */
 export function mountPointsInFstab(tree: Tree): string[] {
   return (tree.text('/etc/fstab') ?? '').split('\n').flatMap((line) => {
     const [source = '', target = ''] = line.trim().split(/\s+/);
@@ -73,7 +73,7 @@ export function mountPointsInFstab(tree: Tree): string[] {
   });
 }
 
-/** `mounts` are those of this process. */
+/** `mounts` is the mount table of this process. */
 export function deviceOfMount(tree: Tree, mounts: readonly Mount[], mount: Mount): BlockDevice | undefined {
   if (mount.major !== 0) return deviceByNumber(tree, mount.major, mount.minor);
   // btrfs and bcachefs use virtual device numbers, so find the device by the source of the mount.

@@ -1,8 +1,8 @@
 /**
- * The only code of the harness that deletes files, and it deletes only what etcdmark made.
+ * The only harness code that deletes files. It deletes only what etcdmark created.
  *
- * A temporary folder is marked by its name, so it is never without its mark, not even on a full disk. Its process holds a lock on
- * it, which ends with the process and, unlike a PID, means the same in every container.
+ * A temporary directory is marked by its name, so the marker exists atomically, even on a full disk. The owning process
+ * holds a lock on it. The lock is released when the process exits and, unlike a PID, is valid across containers.
  */
 import { randomBytes } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statfsSync } from 'node:fs';
@@ -14,17 +14,17 @@ import { nodeDisk } from '../../common/platform/node-disk.ts';
 import { attempt } from './tree.ts';
 
 const PREFIXES = { probe: '.etcdmark-probe-', draft: '.etcdmark-draft-', work: 'etcdmark-temporary-' };
-/** Ends the name of a folder without a lock. Its process touches it instead. */
+/** Suffix for a directory without a lock. The owner touches it periodically instead. */
 const UNLOCKED = '-unlocked';
 const MARK = new RegExp(`^(${Object.values(PREFIXES).join('|').replaceAll('.', '\\.')})[0-9a-f]{16}(${UNLOCKED})?$`);
 const TOUCH_EVERY_MS = 3_600_000;
 const STALE_AFTER_MS = 24 * TOUCH_EVERY_MS;
-/** Other machines do not see the lock of a folder on NFS, CIFS, SMB2, CephFS, 9p or FUSE. Source: linux/magic.h. */
+/** Locks on NFS, CIFS, SMB2, CephFS, 9p and FUSE are not visible to other hosts. Source: linux/magic.h. */
 const SHARED_FILESYSTEMS = [0x6969, 0xff534d42, 0xfe534d42, 0xc36400, 0x1021997, 0x65735546];
 
 export interface OwnFolder {
   readonly directory: string;
-  /** Removes it with its contents; false if that fails. It can be called again, and is called when the process exits. */
+  /** Removes the directory recursively and returns false on failure. Idempotent, and also called on process exit. */
   readonly remove: () => boolean;
   readonly removeEntry: (name: string) => Promise<void>;
 }
@@ -37,7 +37,7 @@ export function isInOwnFolder(path: string): boolean {
   return path.split('/').some((name) => MARK.test(name));
 }
 
-/** Sweeps `parent`, and makes a folder in it that only this user can read. Throws the error of mkdir. */
+/** Sweeps `parent`, then creates a directory in it that only this user can read. Throws if mkdir fails. */
 export function makeOwnFolder(
   parent: string,
   purpose: keyof typeof PREFIXES = 'work',
@@ -46,7 +46,7 @@ export function makeOwnFolder(
   sweep(parent, disk);
   const locked = resolve(parent, ownName(purpose));
   mkdirSync(locked + UNLOCKED, { mode: 0o700 });
-  // Locking starts a process. That would disturb the measurement during which a draft is written.
+  // Locking spawns a process, which would disturb the measurement that is running while a draft is written.
   let lock = purpose === 'draft' || isShared(parent) ? undefined : attempt(() => disk.lock(locked + UNLOCKED));
   const directory = lock === undefined ? locked + UNLOCKED : locked;
   if (lock !== undefined) renameSync(locked + UNLOCKED, locked);
@@ -66,7 +66,7 @@ export function makeOwnFolder(
   return { directory, remove, removeEntry };
 }
 
-/** Removes the folders that killed processes of this user have left in `parent`. Never throws. */
+/** Removes directories that this user's killed processes left in `parent`. Never throws. */
 export function sweep(parent: string, disk: Disk = nodeDisk()): void {
   for (const name of attempt(() => readdirSync(parent)) ?? []) {
     const directory = join(parent, name);
@@ -83,9 +83,12 @@ export function sweep(parent: string, disk: Disk = nodeDisk()): void {
   }
 }
 
-/** Sweeps a folder, removes the file that this process wrote into it, and then the folder if it is empty. Returns what stays. */
+/**
+ * Sweeps a directory, removes this process's file, and removes the directory if it is empty. Returns the remaining
+ * paths.
+ */
 export function vacate(path: string, ownFile?: string): string[] {
-  // With a slash at the end, lstat would follow a link.
+  // With a trailing slash, lstat would follow a symlink.
   const folder = resolve(path);
   const facts = attempt(() => lstatSync(folder));
   if (facts?.isDirectory() !== true) return facts === undefined ? [] : [path];
@@ -95,7 +98,10 @@ export function vacate(path: string, ownFile?: string): string[] {
   return attempt(() => readdirSync(folder).map((name) => join(path, name))) ?? [];
 }
 
-/** The same for a shell, where etcdmark does not run yet or any more. `make_own PATH` sets `$own`, and `remove_own` removes that. */
+/**
+ * Shell equivalents, for use before etcdmark starts or after it exits. `make_own PATH` sets `$own`, and `remove_own`
+ * removes it.
+ */
 export const SHELL_FUNCTIONS = [
   `make_own() { mkdir -m 700 "$1${UNLOCKED}" || return; own="$1${UNLOCKED}"; exec 9<"$own"; if flock -n 9 && mv -T "$own" "$1"; then own="$1"; fi; }`,
   `remove_own() { case "\${own##*/}" in ${PREFIXES.work}*) rm -rf -- "$own";; esac; }`,

@@ -1,4 +1,4 @@
-/** What the kernel reports about a member on this machine: CPU time, memory, and CPU time that it was denied. Source: proc(5). */
+/** Kernel statistics for a local member: CPU time, memory and CPU contention. Source: proc(5). */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 import { sum, sumIfKnown } from '../results/stats/index.ts';
@@ -6,7 +6,7 @@ import { throttledSeconds } from './cgroup-limits.ts';
 import { hostTree, numberAfter, type Tree } from './tree.ts';
 
 interface ProcessFigures {
-  /** User and system time since the process started, also of threads that have ended. */
+  /** User and system time since the process started, including threads that have exited. */
   readonly cpuSeconds: number;
   readonly rssBytes: number;
 }
@@ -14,7 +14,7 @@ interface ProcessFigures {
 /** Clock ticks per second in /proc/PID/stat (USER_HZ), a constant of Linux's ABI. */
 const TICKS_PER_SECOND = 100;
 
-/** Undefined if the process does not exist. */
+/** Returns undefined if the process does not exist. */
 export function processFigures(tree: Tree, pid: number): ProcessFigures | undefined {
   const [userTicks, systemTicks] = statFields(tree, pid).slice(11);
   if (systemTicks === undefined) return undefined;
@@ -37,22 +37,22 @@ function statFields(tree: Tree, pid: number): string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-/** Whose time counts: the sum over all living threads, or the main thread only. */
+/** Which threads to count: all live threads, or only the main thread. */
 export type CountedThreads = 'all threads' | 'main thread';
 
-/** Fine enough for a slice of a second. What the kernel does not tell this user is absent. */
+/** Counters that are precise enough for one-second slices. Values that this user cannot read are absent. */
 export interface ProcessCounters {
   readonly cpuMs?: number;
-  /** How long and how often threads had work but waited for a CPU. */
+  /** Total time and number of times that runnable threads were waiting for CPU. */
   readonly waitedS?: number;
   readonly waits?: number;
   readonly throttledS?: number;
-  /** What the process caused to be written to a device. */
+  /** Bytes that the process caused to be written to storage. */
   readonly writtenBytes?: number;
   readonly writeCalls?: number;
-  /** How often it waited for a page of a mapped file to be read. */
+  /** Page faults that required a disk read. */
   readonly majorFaults?: number;
-  /** The most resident memory since it started. */
+  /** Peak resident memory since the process started. */
   readonly peakRssKiB?: number;
 }
 
@@ -76,7 +76,7 @@ export function processCounters(tree: Tree, pid: number, counted: CountedThreads
   });
 }
 
-/** Of a process and its children, because a script can stand for a member's binary. */
+/** Sums the counters of a process and its descendants, because a member's binary may be a wrapper script. */
 export function familyCounters(tree: Tree, pid: number): ProcessCounters {
   const children = childPids(tree, pid).map((child) => familyCounters(tree, child));
   return mapDefined(processCounters(tree, pid), (own, name) => sumIfKnown([own, ...children.map((one) => one[name])]));
@@ -86,9 +86,9 @@ function childPids(tree: Tree, pid: number): number[] {
   return (tree.text(`/proc/${pid}/task/${pid}/children`)?.match(/\d+/g) ?? []).map(Number);
 }
 
-/** Returns a counter of the CPU seconds that this machine gives to programs other than `ownPids` and their descendants. */
+/** Returns a counter of the CPU seconds used by processes other than `ownPids` and their descendants. */
 function otherProgramsCpu(tree: Tree, ownPids: () => readonly number[]): () => number {
-  // The time of a process that has ended stays in the total of the machine.
+  // The CPU time of an exited process remains in the host's total.
   const ownS = new Map<number, number>();
   const read = (pid: number): void => {
     ownS.set(pid, processFigures(tree, pid)?.cpuSeconds ?? ownS.get(pid) ?? 0);
@@ -96,13 +96,13 @@ function otherProgramsCpu(tree: Tree, ownPids: () => readonly number[]): () => n
   };
   return () => {
     ownPids().forEach(read);
-    // User, nice and system time. Interrupts are mostly the network and the disk at work for the members.
+    // Count user, nice and system time. Interrupts are mostly network and disk work for the members.
     const ticks = /^cpu +(\d+) (\d+) (\d+)/.exec(tree.text('/proc/stat') ?? '')?.slice(1) ?? [];
     return sum(ticks, Number) / TICKS_PER_SECOND - sum([...ownS.values()]);
   };
 }
 
-/** A counter that fell is left out: a thread has ended, or it is another process. */
+/** Omits counters that decreased, which happens when a thread exits or the process is replaced. */
 export function processGrowth(before: ProcessCounters, after: ProcessCounters): ProcessCounters {
   return mapDefined(after, (now, name) => {
     const then = before[name];
@@ -110,7 +110,7 @@ export function processGrowth(before: ProcessCounters, after: ProcessCounters): 
   });
 }
 
-/** How long the hypervisor has stopped this machine to run others, as the mean of its CPUs. No process sees that as a wait. */
+/** CPU steal time, averaged over all CPUs. Steal time does not appear in any process's wait time. */
 export function stolenSeconds(tree: Tree): number {
   const ticks = [...(tree.text('/proc/stat') ?? '').matchAll(/^cpu\d+(?: \d+){7} (\d+)/gm)].map(([, steal]) =>
     Number(steal),
@@ -118,7 +118,7 @@ export function stolenSeconds(tree: Tree): number {
   return ticks.length === 0 ? 0 : sum(ticks) / ticks.length / TICKS_PER_SECOND;
 }
 
-/** The numbers of the CPUs on which a process may run. Empty if the kernel does not tell. */
+/** The CPUs on which a process may run. Empty if the kernel does not report them. */
 export function allowedCpus(tree: Tree, pid: number): number[] {
   const list = /^Cpus_allowed_list:\s*(\S+)/m.exec(tree.text(`/proc/${pid}/status`) ?? '')?.[1] ?? '';
   return [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, from, to = from]) =>
@@ -126,12 +126,12 @@ export function allowedCpus(tree: Tree, pid: number): number[] {
   );
 }
 
-/** How long the CPUs on which a process may run have had nothing to do, all together. Undefined if the kernel does not tell. */
+/** Total idle time of the CPUs on which a process may run. Undefined if the kernel does not report it. */
 export function idleSeconds(tree: Tree, pid: number): number | undefined {
   const allowed = allowedCpus(tree, pid);
   const cpus = [...(tree.text('/proc/stat') ?? '').matchAll(/^cpu(\d+)(?: \d+){3} (\d+) (\d+)/gm)];
   const own = cpus.filter(([, cpu]) => allowed.includes(Number(cpu)));
-  // A CPU that waits for a disk is free too.
+  // I/O wait counts as idle.
   return sumIfKnown(own.map(([, , idle, ioWait]) => (Number(idle) + Number(ioWait)) / TICKS_PER_SECOND));
 }
 
@@ -143,26 +143,26 @@ interface Member {
   readonly pid?: number | undefined;
 }
 
-/** All that the kernel has counted for a member of this machine. Only the growth of a counter means something. */
+/** All kernel counters for a local member. Only differences between samples are meaningful. */
 export interface KernelCounters extends ProcessCounters, Partial<ProcessFigures> {
   readonly isStopped: boolean;
-  /** By a signal or a debugger. */
+  /** Time stopped by a signal or a debugger. */
   readonly stoppedS: number;
-  /** With its machine, by the hypervisor. */
+  /** CPU steal time of the host. */
   readonly stolenS: number;
-  /** The CPU time of all programs of this machine but etcdmark and the members. */
+  /** CPU time of all processes on this host except etcdmark and the members. */
   readonly otherProgramsS: number;
-  /** Of the CPUs on which it may run. */
+  /** Idle time of the CPUs on which the member may run. */
   readonly idleS?: number | undefined;
 }
 
 interface KernelWatch {
-  /** Undefined for a member without a process on this machine. */
+  /** Returns undefined for a member without a local process. */
   read(member: Member): KernelCounters | undefined;
   stop(): void;
 }
 
-/** The kernel does not count how long a process was stopped, so this looks at the members many times a second. */
+/** The kernel does not track how long a process was stopped, so this polls the members many times per second. */
 export function watchKernel(members: readonly Member[], clock: Clock, counted: CountedThreads): KernelWatch {
   const tree = hostTree();
   const stoppedMs = new Map(members.map(({ name }) => [name, 0]));

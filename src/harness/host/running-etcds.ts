@@ -1,10 +1,10 @@
-/** The etcd processes of this machine. */
+/** Finds the etcd processes on this host. */
 import { definedOf } from '../../common/base/defined.ts';
 import { settingsOf } from './etcd-settings.ts';
 import type { Tree } from './tree.ts';
 
 export interface Descriptor {
-  /** Its name in /proc/PID/fd. */
+  /** The entry name in /proc/PID/fd. */
   readonly name: string;
   /** For a file, its path in the mount namespace of the process. */
   readonly link: string;
@@ -13,18 +13,21 @@ export interface Descriptor {
 export interface RunningEtcd {
   readonly pid: number;
   readonly dataDirectory?: string;
-  /** Only with --wal-dir. */
+  /** Set only with --wal-dir. */
   readonly walDirectory?: string;
-  /** Its WAL and its database, which prove where its data is. Empty without permission. */
+  /** The open WAL and database files, which prove where the data is. Empty without permission. */
   readonly openFiles: readonly Descriptor[];
 }
 
 const USUAL_WAL = /\/member\/wal\/[^/]+\.wal$/;
-/** With --wal-dir, only the name tells: a sequence number and an index. Source: etcd server/storage/wal/util.go. */
+/**
+ * With --wal-dir, only the file name (sequence number and index) identifies a WAL. Source: etcd
+ * server/storage/wal/util.go.
+ */
 export const ANY_WAL = /\/[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
 const DATABASE = /\/member\/snap\/db$/;
 
-/** A process with an open WAL is one, whatever its name. Without permission to read its open files, its name and its flags count. */
+/** Any process with an open WAL counts as etcd. If its open files are unreadable, its name and flags decide. */
 export function runningEtcds(tree: Tree): RunningEtcd[] {
   return processesOf(tree).flatMap((pid): RunningEtcd[] => {
     const descriptors = descriptorsOf(tree, pid);
@@ -46,11 +49,11 @@ export function runningEtcds(tree: Tree): RunningEtcd[] {
   });
 }
 
-/** Such as etcd-v3.4.23, but not this program or etcd's tools. */
+/** Matches names such as etcd-v3.4.23, but not etcdmark or the etcd tools. */
 const ETCD_NAME = /^etcd(?!mark|ctl|utl)/;
 const ETCD_FLAG = /^--?(initial-cluster|(listen|advertise)-client-urls|(listen|initial-advertise)-peer-urls)(=|$)/;
 
-/** A wrapper such as `docker run` has those flags too, but only after other words. */
+/** A wrapper such as `docker run` also has etcd's flags, but not as its first argument. */
 function looksLikeEtcd(tree: Tree, pid: number): boolean {
   const args = (tree.text(`/proc/${pid}/cmdline`) ?? '').split('\0').slice(1);
   const hasFlags = args[0]?.startsWith('-') === true && args.some((arg) => ETCD_FLAG.test(arg));
@@ -61,7 +64,7 @@ export function processesOf(tree: Tree): number[] {
   return tree.names('/proc').map(Number).filter(Number.isInteger);
 }
 
-/** Empty without permission. */
+/** Returns an empty list without permission. */
 export function descriptorsOf(tree: Tree, pid: number): Descriptor[] {
   return tree.names(`/proc/${pid}/fd`).flatMap((name) => {
     const link = tree.link(`/proc/${pid}/fd/${name}`);
@@ -69,7 +72,7 @@ export function descriptorsOf(tree: Tree, pid: number): Descriptor[] {
   });
 }
 
-/** Undefined for a process that has ended, but that its parent has not noticed: it has no command line. */
+/** Returns undefined for a zombie process, which has no command line. */
 export function programOf(tree: Tree, pid: number): string | undefined {
   return tree.text(`/proc/${pid}/cmdline`) ? tree.text(`/proc/${pid}/comm`)?.trim() : undefined;
 }

@@ -1,4 +1,4 @@
-/** Reads the files of a tar archive, plain or gzipped, as streams, so that nothing is written. */
+/** Streams the files of a plain or gzipped tar archive without writing to disk. */
 import { on } from 'node:events';
 import { createReadStream } from 'node:fs';
 import type { ReadEntry } from 'tar';
@@ -6,7 +6,7 @@ import type { ReadEntry } from 'tar';
 export interface TarredFile {
   readonly name: string;
   readonly sizeBytes: number;
-  /** Can be read only until the next file is requested. */
+  /** The contents, readable only until the next file is requested. */
   readonly chunks: AsyncIterable<Buffer>;
 }
 
@@ -29,7 +29,7 @@ export async function* tarredFiles(path: string, signal: AbortSignal): AsyncGene
     for await (const [entry] of entries) {
       const chunks = chunksOf(entry);
       yield { name: entry.path, sizeBytes: entry.size, chunks };
-      // A reader that stops early pauses the entry. That must be over before the rest is skipped.
+      // A reader that stops early pauses the entry. Wait for that before skipping the rest.
       await chunks.return();
       entry.resume();
     }

@@ -1,4 +1,4 @@
-/** Access to /proc and /sys: of this host, or recorded on another machine. */
+/** Access to /proc and /sys, either live or from a recording. */
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 
 export interface Tree {
@@ -34,9 +34,9 @@ export function numberAfter(name: string, text: string | undefined): number | un
 
 /** A recorded tree. `--record-facts` writes it, tests read it. */
 export interface RecordedTree {
-  /** 'recorded', or 'built from' with the sources of an artificial tree. */
+  /** Either 'recorded', or 'built from' followed by the sources of a synthetic tree. */
   readonly origin: string;
-  /** A short description of the machine. */
+  /** A short description of the host. */
   readonly machine: string;
   /** The path for `volumeFacts`. */
   readonly path: string;

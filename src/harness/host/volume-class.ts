@@ -1,5 +1,5 @@
 /**
- * Recognises the kind of storage from the vendor and model names of a disk. These names do not distinguish gp3 from io2.
+ * Classifies storage by the disk's vendor and model names. These names do not distinguish gp3 from io2.
  *
  * Source: amazon-ec2-utils (ebsnvme-id), GoogleCloudPlatform/guest-configs (google_nvme_id), azure-vm-utils
  * (doc/disk-identification.md) and udev's rules.
@@ -19,7 +19,7 @@ interface Rule {
   readonly class: VolumeClass;
 }
 
-/** The machine's DMI and hypervisor names in one string. */
+/** The host's DMI and hypervisor names in one string. */
 type HostIdentity = string;
 
 const model = (pattern: RegExp) => (disk: DiskProperties) => pattern.test(`${disk.vendor ?? ''} ${disk.model ?? ''}`);

@@ -17,7 +17,7 @@ export interface VolumeFacts {
   readonly mount: Mount | undefined;
   /** The mounted device with all devices below it; undefined for filesystems without a device. */
   readonly device: BlockDevice | undefined;
-  /** The layers from the mounted device down to the disks, in words. */
+  /** Descriptions of the layers, from the mounted device down to the disks. */
   readonly stack: readonly string[];
   readonly disks: readonly DiskProperties[];
   readonly class: VolumeClass;
@@ -60,7 +60,7 @@ function volumeClass(
   const classes = disks.map((disk) => classOfDisk(disk, identity));
   const [first] = classes;
   if (first === undefined) return { name: 'unknown', storage: 'unknown' };
-  // A RAID with different kinds of disks has no single class.
+  // A RAID of different disk types has no single class.
   return classes.every((one) => one.name === first.name) ? first : { name: 'mixed', storage: 'layered' };
 }
 
@@ -88,7 +88,7 @@ function hostSettings(tree: Tree): HostSettings {
   };
 }
 
-/** The names that clouds and hypervisors give their machines. */
+/** The vendor and product names that identify a cloud or hypervisor. */
 function hostIdentity(tree: Tree): string {
   const files = ['/sys/class/dmi/id/sys_vendor', '/sys/class/dmi/id/product_name', '/sys/hypervisor/uuid'];
   return files

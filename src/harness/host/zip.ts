@@ -1,15 +1,15 @@
-/** Reads the files of a zip as streams, so that nothing is written. */
+/** Streams the files of a zip archive without writing to disk. */
 import { crc32 } from 'node:zlib';
 import type { Entry, ZipFile } from 'yauzl';
 
 export const ZIP_START = 'PK\x03\x04';
 
 export interface ZippedFile {
-  /** A folder ends with a slash. */
+  /** Directory names end with a slash. */
   readonly name: string;
-  /** When unpacked. A file that unpacks to more is damaged. */
+  /** The uncompressed size. A file that decompresses to more is corrupt. */
   readonly sizeBytes: number;
-  /** Not if it is encrypted, or packed with another method than deflate. */
+  /** False if the file is encrypted or uses an unsupported compression method. */
   readonly isReadable: boolean;
   chunks(): AsyncGenerator<Buffer>;
 }

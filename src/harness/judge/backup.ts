@@ -1,22 +1,22 @@
-/** Whether a backup can be relied on. */
+/** Decides whether a backup is usable. */
 import type { Verdict } from '../results/run/index.ts';
 import type { Ruling } from './ruling.ts';
 
-/** What reading and restoring a file showed. */
+/** The outcome of reading and restoring one file. */
 export interface BackupEvidence {
   readonly file: string;
-  /** Why it could not be read. */
+  /** Why the file could not be read. */
   readonly unread?: { readonly why: string; readonly isDamaged: boolean };
   readonly figures?: { readonly keys: number; readonly bytes: number };
   readonly restored?: Restored | undefined;
 }
 
 export interface Restored {
-  /** From the start of the restore until the member served requests. */
+  /** Time from the start of the restore until the member served requests. */
   readonly restoreS: number;
   /** How the restored keys differ; undefined if they do not. */
   readonly difference: string | undefined;
-  /** The keys were not compared, because requests need a user. */
+  /** The keys were not compared, because authentication is enabled and no user was given. */
   readonly isLocked: boolean;
 }
 
@@ -28,7 +28,7 @@ export type BackupRuling = { readonly verdict: Verdict } & (
   | Ruling<'previous-unread', { restoreS: number; file: string; why: string }>
 );
 
-/** It is compared with the `previous` backups, and with those `beside` it, which get a verdict of their own. */
+/** Compares the key count with the `previous` backups and with those checked in the same call (`beside`). */
 export function judgeBackup(
   { unread, figures: { keys, bytes } = { keys: 0, bytes: 0 }, restored }: BackupEvidence,
   { previous, beside }: Readonly<Record<'previous' | 'beside', readonly BackupEvidence[]>>,
@@ -36,7 +36,7 @@ export function judgeBackup(
 ): BackupRuling {
   if (unread?.isDamaged) return { id: 'damaged', verdict: 'fail', why: unread.why };
   if (unread) return { id: 'unread', verdict: 'inconclusive', why: unread.why };
-  // Only an empty one is not restored.
+  // Only an empty backup is skipped by the restore.
   if (restored === undefined) return { id: 'empty', verdict: 'fail' };
   const { restoreS, difference, isLocked } = restored;
   if (difference) return { id: 'differs', verdict: 'fail', why: difference };

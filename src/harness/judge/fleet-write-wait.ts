@@ -1,8 +1,9 @@
 /**
- * How long a write waits for disks and network, for each member as leader.
+ * Estimates the disk and network latency of a write with each member as leader.
  *
- * The leader syncs the write and sends it to its followers at the same time. The write is committed when a majority has synced it. So
- * it waits for the leader's own sync and for the fastest followers that make up the majority: with three members, for the faster one.
+ * The leader fsyncs a write while sending it to the followers, and commits it once a quorum has fsynced it. A write
+ * therefore waits for the leader's fsync and for the fastest followers that complete the quorum (with three members,
+ * the faster follower).
  */
 import { histogramFrom } from '../results/histogram.ts';
 import { isMeasured, type Latency } from '../results/run/index.ts';
@@ -19,12 +20,12 @@ interface Member {
   readonly syncMs: Latency;
 }
 
-/** How finely a distribution is sampled: the p99 has ten values above it. */
+/** Samples per distribution, which leaves ten values above the p99. */
 const STEPS = 1_000;
 
 /**
- * `members` are those that were measured, of `size` in all. The others count as stopped. A member that reaches no majority is left
- * out; an infinite round trip is a failed link. The slowest leader is first.
+ * `members` are the measured members of a cluster of `size`; the others count as down. An infinite RTT is a failed
+ * link. Members that cannot reach a quorum are omitted. The result is sorted slowest first.
  */
 export function writeWaits(
   members: readonly Member[],

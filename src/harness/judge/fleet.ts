@@ -1,4 +1,4 @@
-/** The verdict about the disks of several hosts. */
+/** Combines the disk verdicts of several hosts. */
 import { worstVerdict, type Probe, type Verdict } from '../results/run/index.ts';
 
 type Host = { readonly probe?: Pick<Probe, 'verdict'> | undefined };
@@ -7,7 +7,7 @@ export function hostVerdict({ probe }: Host): Verdict {
   return probe?.verdict ?? 'inconclusive';
 }
 
-/** The worst host decides. Accepting a slow disk does not cover a host about which nothing is known. */
+/** The worst host decides. Accepting a slow disk does not cover an inconclusive host. */
 export function judgeFleet(hosts: readonly Host[], acceptsSlow: boolean): { verdict: Verdict; accepted?: true } {
   const verdicts = hosts.map(hostVerdict);
   const verdict = worstVerdict(verdicts);

@@ -1,12 +1,15 @@
-/** A stored runbook, and its form as a shell script. */
+/** The runbook schema, and its rendering as a shell script. */
 import type { z } from 'zod';
 import { flag, listOf, object, text, texts } from './run/fields.ts';
 
-/** `lines` are for a shell, in order, and `note` for people who type them. With `isByHand`, only a person can do it, and `--run` waits. */
+/**
+ * `lines` are shell commands, and `note` is advice for the operator. `isByHand` marks a manual step that `--run` waits
+ * for.
+ */
 export const StepSchema = object({ title: text, note: text.optional(), lines: texts, isByHand: flag.optional() });
-/** `about`: what it does, what it costs and to which revision it returns. */
+/** `about` describes the runbook's effect, its cost and the revision that it recovers to. */
 export const RunbookSchema = object({ name: text, about: texts, steps: listOf(StepSchema) });
-/** A text that a shell accepts as it stands. */
+/** Renders steps as a valid shell script. */
 export function stepsText(steps: readonly z.infer<typeof StepSchema>[]): string {
   return steps
     .map(({ title, note, lines }, i) =>
@@ -15,12 +18,12 @@ export function stepsText(steps: readonly z.infer<typeof StepSchema>[]): string 
     .join('\n\n');
 }
 
-/** A name in a comment must not end the comment. */
+/** Collapses whitespace and control characters, so that a member name cannot break out of the comment. */
 export function comment(text: string): string {
   return `# ${text.replaceAll(/[\s\p{Cc}]+/gu, ' ')}`;
 }
 
-/** A text that a shell accepts as it stands. */
+/** Renders a whole runbook as a valid shell script. */
 export function runbookText({ name, about, steps }: z.infer<typeof RunbookSchema>): string {
   return `${[name, ...about].map(comment).join('\n')}\n\n${stepsText(steps)}\n`;
 }

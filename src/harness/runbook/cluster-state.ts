@@ -1,4 +1,4 @@
-/** The facts about a cluster that a runbook needs: its members with their addresses, sizes and roles. */
+/** Reads the cluster state that runbooks need: members, addresses, database sizes and roles. */
 import { definedOf } from '../../common/base/defined.ts';
 import {
   withControl,
@@ -19,19 +19,19 @@ import { READ_TIMEOUT_MS } from '../results/diagnosis/timeline.ts';
 
 export interface Directories {
   readonly dataDirectory: string;
-  /** Only with --wal-dir. */
+  /** Set only with --wal-dir. */
   readonly walDirectory?: string | undefined;
 }
 
-/** What options say. It wins over what is found. `{name}` in a directory stands for the name of the member. */
+/** Values from options, which override detected values. `{name}` in a directory expands to the member name. */
 export interface Given extends Partial<Directories> {
   readonly distribution?: DistributionId;
 }
 
 export interface ClusterMember extends ListedMember {
-  /** Only if they were found on this machine. */
+  /** Set only if the member was found on this host. */
   readonly directories?: Directories;
-  /** What it answers about itself; undefined if it does not answer. */
+  /** The member's status. Undefined if it is unreachable. */
   readonly status?: {
     readonly version: string;
     readonly isLeader: boolean;
@@ -44,14 +44,14 @@ export interface ClusterMember extends ListedMember {
   };
 }
 
-/** Its directories are those of a member on this machine, or the usual ones of the distribution. */
+/** The directories are those of a local member, or the distribution's defaults. */
 export interface ClusterState extends Directories {
   readonly members: readonly ClusterMember[];
-  /** Paths and names for the printed lines, without passwords. */
+  /** Certificate paths and user name for the printed commands. Never includes a password. */
   readonly access: Pick<ConnectionSettings, 'caCert' | 'cert' | 'key' | 'insecureSkipTlsVerify'> & {
     readonly user?: string;
   };
-  /** Flags that a new member needs too, such as those for TLS. From a member on this machine. */
+  /** Flags from a local member that a new member also needs, such as the TLS flags. */
   readonly sharedFlags: readonly string[];
   readonly experimentalFlags?: readonly string[];
   /** The names in --initial-cluster, by peer URL. */
@@ -59,18 +59,18 @@ export interface ClusterState extends Directories {
   readonly version?: string | undefined;
   readonly distribution?: DistributionId | undefined;
   readonly isDistributionGuessed?: boolean;
-  /** A majority confirmed a read, whether or not this machine reaches its members. */
+  /** A linearizable read succeeded, even if some members are unreachable from this host. */
   readonly hasQuorum?: boolean;
   readonly given?: Given;
 }
 
-/** k3s and RKE2 name a member after its node, with a random ending. Source: k3s pkg/etcd/etcd.go. */
+/** k3s and RKE2 name a member after its node, plus a random suffix. Source: k3s pkg/etcd/etcd.go. */
 const RANCHER_ENDING = /-[0-9a-f]{8}$/;
-/** A member that is only slow must not count as lost. */
+/** Long enough that a slow member is not mistaken for a lost one. */
 const STATUS_TIMEOUT_MS = 10_000;
 export const PATIENT = { dialTimeoutMs: STATUS_TIMEOUT_MS, timeoutMs: STATUS_TIMEOUT_MS };
 
-/** A new member needs the same values; they do not name the member. Source: etcd's flags. */
+/** Flags that are not member-specific, which a new member must share. Source: etcd's flags. */
 const SHARED_FLAGS = [
   'cert-file',
   'key-file',
@@ -149,7 +149,7 @@ function statusIn(text: string): NonNullable<ClusterMember['status']> {
   };
 }
 
-/** The cluster when no member answers: as a backup names it, or else the data of a stopped member on this machine. */
+/** Reconstructs the state of an unreachable cluster from a backup, or else from the data of a stopped local member. */
 export function stoppedCluster(
   settings: ConnectionSettings,
   given: Given,
@@ -167,7 +167,7 @@ export function stoppedCluster(
   );
 }
 
-/** Adds what this machine knows of the members. `hint` is the distribution that their keys suggest. */
+/** Adds information from local installations. `hint` is the distribution that the cluster's keys suggest. */
 function described(
   members: readonly ClusterMember[],
   access: ConnectionSettings,
@@ -211,7 +211,7 @@ function accessOf({ caCert, cert, key, insecureSkipTlsVerify, user }: Connection
   return { caCert, cert, key, insecureSkipTlsVerify, ...(user === undefined ? {} : { user: user.split(':')[0]! }) };
 }
 
-/** Undefined if the member does not answer. */
+/** Returns undefined if the member is unreachable. */
 export async function statusAt(control: ControlClient, endpoint: string): Promise<ClusterMember['status']> {
   try {
     const status = await control.at(endpoint).status({}, { timeoutMs: STATUS_TIMEOUT_MS });
@@ -234,7 +234,7 @@ export function revisionOf({ members }: ClusterState): number {
   return Math.max(0, ...members.map(({ status }) => status?.revision ?? 0));
 }
 
-/** Followers first: a leader that is busy delays everybody. */
+/** Orders followers first, because a busy leader delays all requests. */
 export function leaderLast(members: readonly ClusterMember[]): ClusterMember[] {
   return [...members].sort((a, b) => Number(a.status?.isLeader === true) - Number(b.status?.isLeader === true));
 }

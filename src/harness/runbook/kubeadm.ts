@@ -10,7 +10,7 @@ const stopped = (name: string): string => `/etc/kubernetes/${name}.yaml.stopped`
 /** If crictl fails, the pod does not count as gone. */
 const isGone = (name: string): string =>
   `ids=$(crictl ps -q --name '^${name}$' --label io.kubernetes.pod.namespace=kube-system) && test -z "$ids"`;
-/** kubelet looks at the folder every 20 seconds. */
+/** The kubelet checks the manifest directory every 20 seconds. */
 const stopPod = (name: string): string =>
   `mv ${manifest(name)} ${stopped(name)} && sleep 20 && ${patiently(isGone(name))}`;
 const startPod = (name: string): string => `mv ${stopped(name)} ${manifest(name)}`;

@@ -1,4 +1,4 @@
-/** The runbooks that change who is a member. They start from the cluster as it is, so they go on where an earlier attempt stopped. */
+/** Runbooks that change membership. They start from the current state, so they resume an interrupted attempt. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
@@ -23,12 +23,12 @@ import {
   type Step,
 } from './steps.ts';
 
-/** Learners that wait for their start or for their vote. */
+/** Learners that are waiting to be started or promoted. */
 function waitingIn({ members }: ClusterState): ClusterMember[] {
   return members.filter(({ isLearner, name, status }) => isLearner && (name === '' || status !== undefined));
 }
 
-/** The members to remove: the named one, or all that are lost. Throws if that would cost the majority. */
+/** The members to remove: the named member, or all unreachable ones. Throws if the removal would lose quorum. */
 export function leavingMembers(cluster: ClusterState, { member: name }: Details): ClusterMember[] {
   const { members } = cluster;
   const { answering, silent, hasMajority } = votersOf(cluster);
@@ -49,7 +49,7 @@ export function leavingMembers(cluster: ClusterState, { member: name }: Details)
   }
   if (answering.every((one) => leaving.includes(one)))
     throw new UsageError('cannot replace the only member: see etcdmark runbook restore');
-  // etcd adds no member while another is unreachable.
+  // etcd refuses to add a member while another is unreachable.
   const others = lost.filter((one) => !leaving.includes(one));
   if (others.length > 0) {
     throw new OperationError(
@@ -84,7 +84,7 @@ export function replaceMember(cluster: ClusterState, details: Details): Procedur
   const staying = cluster.members.filter((one) => !leaving.includes(one));
   const named = (member: ClusterMember): NewMember => {
     const { name, peerUrl } = asNew(member);
-    // etcd learns the name of a member at its first start.
+    // A member has no name until it first starts.
     return { peerUrl, name: name || (details.member ?? cluster.firstNames?.[peerUrl] ?? `member-${member.id}`) };
   };
   const waiting = waitingIn(cluster).filter(
@@ -135,13 +135,13 @@ export function grow(cluster: ClusterState, { add, to }: Details): Procedure {
   };
 }
 
-/** Adds each member as a learner, which cannot endanger the majority, and promotes it when it has all data. */
+/** Adds each member as a learner, which does not affect quorum, and promotes it once it has caught up. */
 function additions(joining: readonly NewMember[], present: readonly ClusterMember[], cluster: ClusterState): Step[] {
   const voters = present.filter(({ isLearner }) => !isLearner);
   const at = endpointsOf(voters);
   const learnerOf = ({ peerUrl }: NewMember): ClusterMember | undefined =>
     present.find(({ isLearner, peerUrls }) => isLearner && peerUrls.includes(peerUrl));
-  // By default etcd allows one learner at a time, so the one that waits is first.
+  // By default, etcd allows only one learner at a time, so a pending learner goes first.
   const ordered = [...joining.filter((one) => learnerOf(one)), ...joining.filter((one) => !learnerOf(one))];
   const others = present.filter((one) => !joining.map(learnerOf).includes(one));
   const stranger = others.find(({ name }) => name === '');
@@ -169,7 +169,7 @@ function additions(joining: readonly NewMember[], present: readonly ClusterMembe
     const start: Step = {
       title: `On ${member.name}: move any old data out of the way, then start etcd`,
       note: startNotes(member, cluster).join(' '),
-      // On the wrong machine this does nothing, because a member's data is there.
+      // If pasted on the wrong host, this command does nothing, because that host already has member data.
       lines: [
         [
           ...[`${dataDirectory}/member`, walDirectory ?? []].flat().map((path) => `test ! -e ${shellWord(path)}`),

@@ -1,4 +1,4 @@
-/** The runbooks for a cluster that cannot help itself: they start again from one member, or from a backup. */
+/** Disaster recovery runbooks, which rebuild a cluster from one member or from a backup. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import { formatCount } from '../results/run/index.ts';
@@ -24,7 +24,7 @@ interface Survivor {
   readonly about: readonly string[];
 }
 
-/** The voter with the most data, or the named one. Throws if a majority answers. */
+/** Picks the named voting member, or the most up-to-date one. Throws if the cluster has quorum. */
 export function survivorOf(cluster: ClusterState, { member: name }: Details): Survivor {
   const { answering, silent, hasMajority } = votersOf(cluster);
   const voters = [...answering.sort((a, b) => b.status!.appliedIndex - a.status!.appliedIndex), ...silent];
@@ -50,7 +50,7 @@ export function survivorOf(cluster: ClusterState, { member: name }: Details): Su
   };
 }
 
-/** A command that fails if the directory has no member. */
+/** Returns a command that copies the member's data, and fails if there is none. */
 export function copyOfData(member: ClusterMember, cluster: ClusterState, token: string): string {
   const { dataDirectory, walDirectory } = directoriesOf(asNew(member), cluster);
   return [`${dataDirectory}/member`, walDirectory ?? []]
@@ -93,10 +93,10 @@ export function lostQuorum(cluster: ClusterState, details: Details): Procedure {
   };
 }
 
-/** What restoring this backup costs. */
+/** Describes the data loss from restoring this backup. */
 export function aboutBackup(cluster: ClusterState, { path, revision, lacksChecksum }: Snapshot): string[] {
   const now = revisionOf(cluster);
-  // The jump of an earlier restore is no change.
+  // A revision bump from an earlier restore does not represent real changes.
   const count = now - revision < REVISION_BUMP ? formatCount(now - revision) : 'all';
   const lost = now > revision ? ` The cluster is at revision ${now}, so ${count} later changes will be lost.` : '';
   return [
@@ -106,16 +106,22 @@ export function aboutBackup(cluster: ClusterState, { path, revision, lacksChecks
   ];
 }
 
-/** Kubernetes keeps watching from old revisions. A jump makes its clients read everything again. Source: etcd documentation, "Disaster recovery". */
+/**
+ * Kubernetes clients keep watching from old revisions, and a bump forces them to relist. Source: etcd documentation,
+ * "Disaster recovery".
+ */
 const REVISION_BUMP = 1_000_000_000;
 
-/** The folder will be renamed. With a wrong --wal-dir that would move other data, and with a link the WAL would leave its disk. */
+/**
+ * Guards the rename of the WAL directory. A wrong --wal-dir would move other data, and renaming a symlink would take
+ * the WAL off its disk.
+ */
 function onlyWalIn(folder: string): string {
   const isOther = String.raw`test -L ${folder} || mountpoint -q ${folder} || ls -A ${folder} | grep -qvE '\.(wal|tmp|broken)$'`;
   return `if ${isOther}; then echo ${folder} 'is a link or a mount point, or contains files other than the WAL: check --wal-dir'; false; fi`;
 }
 
-/** `service` has the lines that stop and start the programs of one machine, if they are known. */
+/** `service` holds the commands that stop and start the services on one host, if known. */
 export function restore(
   cluster: ClusterState,
   { snapshot, token }: Details,
@@ -125,14 +131,14 @@ export function restore(
   const { path, revision, isPacked, lacksChecksum } = snapshot;
   if (isPacked) throw new UsageError(`--snapshot ${path} is compressed: decompress it first with gunzip or unzip`);
   const now = revisionOf(cluster);
-  // etcdutl adds it to the revision of the backup.
+  // etcdutl adds the bump to the backup's revision.
   const bump = REVISION_BUMP + Math.max(0, now - revision);
   const jump =
     now > 0
       ? 'The restore bumps the revision so that clients invalidate their caches.'
       : `The current revision is unknown. If clients have seen revision ${revision + bump} or higher (for example, after an earlier restore), raise --bump-revision to the same value on all members. Otherwise, client caches will be stale.`;
   const members = cluster.members.filter(({ name, isLearner }) => name !== '' && !isLearner);
-  // etcdutl came with 3.5.
+  // etcdutl was introduced in 3.5.
   const isOld = /^3\.[0-4]\./.test(cluster.version ?? '');
   const initial = members.map(({ name, peerUrls }) => `${name}=${peerUrls[0]!}`).join(',');
   const aside = (old: string): string =>
@@ -140,7 +146,7 @@ export function restore(
   const restoreOne = (member: ClusterMember): Step => {
     const own = asNew(member);
     const { dataDirectory, walDirectory, isGuess } = directoriesOf(own, cluster);
-    // The directory itself stays, because a disk may be mounted there.
+    // Keep the directory itself, because it may be a mount point.
     const inside = (name: string): string => shellWord(`${dataDirectory}/${name}`);
     const flags = [
       `--name=${own.name}`,
@@ -172,7 +178,7 @@ export function restore(
       note: guessNote(own, cluster)
         .map((note) => `${note} If the directory contains no member data, this command changes nothing.`)
         .join(' '),
-      // One command, so that the old data stays in place if the backup is refused.
+      // Chain the commands, so that the old data stays in place if the restore fails.
       lines: [commands.join(' &&\n  ')],
     };
   };

@@ -1,4 +1,4 @@
-/** The runbooks that visit one member after the other. */
+/** Rolling runbooks, which change one member at a time. */
 import { UsageError } from '../../common/base/errors.ts';
 import { shellWord } from '../../common/base/shell.ts';
 import { leaderLast, revisionOf, type ClusterState } from './cluster-state.ts';

@@ -1,4 +1,4 @@
-/** Does the steps of a runbook one by one, checks the cluster between them, and stops at the first surprise. */
+/** Executes runbook steps in order, checks cluster health between them, and stops at the first failure. */
 import { AlarmAction, AlarmType } from '../../common/api/index.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
@@ -11,18 +11,18 @@ import { stepsText } from '../results/runbook.ts';
 import { PATIENT, statusAt, type ClusterMember, type ClusterState } from './cluster-state.ts';
 import { CHECK_KEY, type Action, type NewMember, type Runbook, type Step } from './steps.ts';
 
-/** A write must also work while a leader is elected. */
+/** Long enough for a write to survive a leader election. */
 const CALL_TIMEOUT_MS = 15_000;
 /** Longer than a defragmentation of 8 GiB on a slow disk. */
 const DEFRAG_TIMEOUT_MS = 600_000;
-/** After a step, a member must be back within this time. */
+/** Time allowed for a member to recover after a step. */
 const RECOVERY_MS = 60_000;
-/** A person starts the new member, and it copies the database. */
+/** Time for the operator to start a new member, and for the member to copy the database. */
 const JOIN_MS = 1_800_000;
-/** After an interruption, a person waits. */
+/** Short, because the operator is waiting after an interruption. */
 const LAST_LOOK_MS = 3_000;
 const POLL_MS = 500;
-/** Followers apply a moment after the leader. More than this is no moment. */
+/** Followers apply slightly after the leader. A lag of more entries than this counts as unhealthy. */
 const MOST_BEHIND = 1_000;
 const NO_LEADER_YET = /not in sync|can only promote|no leader|timed out|unhealthy cluster/;
 
@@ -31,11 +31,14 @@ export interface RunOptions {
   readonly cluster: ClusterState;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** One line for each thing that was done or is waited for. */
+  /** Receives a line for each completed or awaited step. */
   readonly onLine: (text: string) => void;
 }
 
-/** Throws OperationError at the first surprise or when interrupted. It says in which state the cluster is, and how to go on. */
+/**
+ * Throws OperationError on the first failure or on interruption. The message includes the cluster state and how to
+ * resume.
+ */
 export async function runSteps({ steps }: Runbook, options: RunOptions): Promise<void> {
   const { signal, onLine } = options;
   const runner = new Runner(options);
@@ -45,7 +48,7 @@ export async function runSteps({ steps }: Runbook, options: RunOptions): Promise
         signal.throwIfAborted();
         await runner.step(step);
       } catch (error) {
-        // Whether a person has done the step before is unknown. The first step prepares the shell.
+        // Repeat a preceding manual step, because it may not have been done. Step 0 sets up the shell.
         const left = steps.slice(steps[i - 1]?.isByHand === true ? i - 1 : Math.max(1, i));
         onLine(`Remaining steps:\n\n${stepsText([steps[0]!, ...left])}\n`);
         const why = signal.aborted ? 'interrupted' : errorMessage(error);
@@ -81,7 +84,7 @@ class Runner {
     return connectControl({ ...this.#options.connection, ...PATIENT, timeoutMs: CALL_TIMEOUT_MS, endpoints });
   }
 
-  /** From now on, these members must be healthy. */
+  /** Switches the health checks to these members, and waits until they are healthy. */
   #follow(members: readonly ClusterMember[]): Promise<string> {
     this.#members = members;
     this.#control.close();
@@ -89,7 +92,7 @@ class Runner {
     return this.#healthy();
   }
 
-  /** Who is a member now, which alarms are raised, and the command that does the steps that are `left`. */
+  /** Describes the current members and alarms, and the command that runs the steps in `left`. */
   async state(left: readonly Step[]): Promise<string> {
     const briefly = { timeoutMs: LAST_LOOK_MS };
     const answers = await Promise.all([
@@ -110,13 +113,13 @@ class Runner {
     const mustRemove = left.some(
       ({ action }) => action?.kind === 'remove' && members.some(({ id }) => id === idOf(action.member)),
     );
-    // The cluster forgets a member that is removed, so the command must name it.
+    // The cluster forgets a removed member, so the resume command must name it.
     const adds = left
       .flatMap(({ action }) => (action?.kind === 'promote' ? [action.member] : []))
       .filter(({ peerUrl }) => mustRemove || !voters.some(({ peerUrls }) => peerUrls.includes(peerUrl)))
       .map(({ name, peerUrl }) => ` --add ${shellWord(`${name}=${peerUrl}`)}`);
     const state = `The cluster now has ${facts.join(' and ')}`;
-    // The same command would replace the member once more.
+    // Repeating the original command would replace the member again.
     if (adds.length === 0 && left.every(({ action }) => [undefined, 'promote', 'write'].includes(action?.kind))) {
       return `${state}. Only the final write check remains`;
     }
@@ -167,7 +170,7 @@ class Runner {
         await control.at(action.from.endpoint).moveLeader({ targetId: idOf(action.to) });
         return '';
       case 'remove':
-        // A member that removes itself may end before it answers.
+        // A member that removes itself may exit before it responds.
         await this.#follow(this.#members.filter(({ id }) => id !== action.member.id));
         await this.#patiently(() => this.#control.memberRemove({ id: idOf(action.member) }));
         return this.#healthy();
@@ -190,7 +193,7 @@ class Runner {
     return Promise.all(this.#members.map(({ endpoint }) => statusAt(this.#control, endpoint)));
   }
 
-  /** Waits until all members answer, follow one leader and have applied its entries. */
+  /** Waits until all members respond, agree on a leader and have caught up. */
   async #healthy(): Promise<string> {
     await this.#until(RECOVERY_MS, () => this.#problem());
     const count = this.#members.length;
@@ -224,7 +227,7 @@ class Runner {
   async #disarm(): Promise<string> {
     const { alarms } = await this.#control.alarm({});
     for (const { alarm, memberId } of alarms) {
-      // Removing a CORRUPT alarm would hide damaged data.
+      // Disarming a CORRUPT alarm would hide the corruption.
       if (alarm === AlarmType.NOSPACE) {
         await this.#control.alarm({ action: AlarmAction.DEACTIVATE, memberId, alarm });
       }
@@ -234,7 +237,7 @@ class Runner {
     return alarms.length === 0 ? 'no alarm was active' : '';
   }
 
-  /** etcd refuses until the member runs and has copied nearly all entries. */
+  /** etcd rejects the promotion until the learner is running and has nearly caught up. */
   async #promote({ peerUrl, name }: NewMember): Promise<string> {
     const late = `${name} did not join within ${JOIN_MS / 60_000} minutes`;
     const voters = [...this.#members];
@@ -252,7 +255,7 @@ class Runner {
     return this.#follow(voters);
   }
 
-  /** Repeats `attempt` until it has no problem. Throws the last problem when the time is over. */
+  /** Retries `attempt` until it reports no problem. Throws the last problem on timeout. */
   async #until(withinMs: number, attempt: () => Promise<string | undefined>): Promise<void> {
     const { clock, signal } = this.#options;
     const untilMs = clock.nowMs() + withinMs;
@@ -264,7 +267,7 @@ class Runner {
   }
 }
 
-/** Why etcd refuses the change for now; undefined if it is done. Throws any other error. */
+/** Returns the message of a transient error, or undefined on success. Throws any other error. */
 async function refusalOf(change: Promise<unknown>, passing: RegExp): Promise<string | undefined> {
   try {
     await change;

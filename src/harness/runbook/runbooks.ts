@@ -1,4 +1,4 @@
-/** The runbooks: what to do in which order, for one cluster and its distribution. */
+/** The runbook catalog, and the choice of procedure for a cluster's distribution. */
 import { UsageError } from '../../common/base/errors.ts';
 import { DISTRIBUTIONS } from '../host/distributions.ts';
 import type { ClusterState } from './cluster-state.ts';
@@ -29,10 +29,10 @@ export const RUNBOOKS: Readonly<Record<string, RunbookKind>> = {
   upgrade: { summary: 'Upgrade all members, one at a time', canRun: false, write: upgrade },
 };
 
-/** These need only etcd's API, so `--run` can do them on every distribution. */
+/** Runbooks that need only the etcd API, so `--run` supports them on every distribution. */
 const BY_API = ['recover-space', 'defragment'];
 
-/** Such a runbook needs no connection. */
+/** Whether the runbook refers to the vendor's procedure, in which case it needs no connection. */
 export function isLeftToVendor(name: string, { distribution = 'systemd' }: ClusterState): boolean {
   return name in VENDOR_PAGES[distribution];
 }
@@ -50,10 +50,10 @@ function forWhom({ distribution, isDistributionGuessed = distribution === undefi
   return `These steps are for ${DISTRIBUTIONS[distribution ?? 'systemd'].name}.${guess}`;
 }
 
-/** The steps for `--run`. Throws UsageError if only a person should do them. */
+/** Returns the steps for `--run`. Throws UsageError if they must be done manually. */
 export function runbookToRun(name: string, cluster: ClusterState, details: Details): Runbook {
   const { distribution = 'systemd' } = cluster;
-  // kubeadm leaves the members alone after it has written their static pods.
+  // kubeadm does not manage the members after writing their static pods.
   if (distribution !== 'kubeadm' && isLeftToVendor(name, cluster) && !BY_API.includes(name)) {
     throw new UsageError(
       `${DISTRIBUTIONS[distribution].name} manages etcd membership itself: omit --run to print the procedure`,

@@ -21,12 +21,12 @@ const GIB = 1_073_741_824;
 function pauseText({ status }: ClusterMember): string {
   const gib = (status?.inUseBytes ?? 0) / GIB;
   const [low, high] = [gib * DEFRAG_S_PER_GIB.low, gib * DEFRAG_S_PER_GIB.high];
-  // Below a second, the disk and the load of the machine matter more than the size.
+  // Below one second, the disk and the host's load matter more than the size.
   return high < 1 ? 'up to a second' : `about ${formatSeconds(low)} to ${formatSeconds(high)}`;
 }
 
 function defragmentations(members: readonly ClusterMember[], isFull: boolean): Step[] {
-  // During an alarm, no member counts as healthy.
+  // `endpoint health` fails for every member during an alarm.
   const check = ctl(endpointsOf(members), isFull ? 'endpoint status' : 'endpoint health');
   return leaderLast(members).map((member) => ({
     title: `Defragment ${member.name}${member.status?.isLeader === true ? ' (leader)' : ''}, which blocks it for ${pauseText(member)}`,

@@ -1,4 +1,4 @@
-/** Where a member has its data, and the line that starts it. In a static pod or a unit, the same flags belong there. */
+/** Determines a member's directories and start command. The same flags apply in a static pod or a systemd unit. */
 import { isIP } from 'node:net';
 import { shellWord } from '../../common/base/shell.ts';
 import { quotaFor } from '../judge/index.ts';
@@ -10,7 +10,10 @@ export function asNew({ name, peerUrls }: ClusterMember): NewMember {
   return { name, peerUrl: peerUrls[0] ?? '' };
 }
 
-/** Those that were given or found. Otherwise a guess: the same as on this machine, or beside it if members share a machine. */
+/**
+ * Returns the given or detected directories. Otherwise assumes the local member's, or siblings of them if members share
+ * a host.
+ */
 export function directoriesOf(
   { name, peerUrl }: NewMember,
   cluster: ClusterState,
@@ -32,7 +35,7 @@ export function directoriesOf(
   };
 }
 
-/** A sentence if the directory is a guess. */
+/** Returns a note if the directory is assumed. */
 export function guessNote(member: NewMember, cluster: ClusterState): string[] {
   const { dataDirectory, isGuess } = directoriesOf(member, cluster);
   return isGuess
@@ -61,7 +64,7 @@ export function startLine(member: NewMember, cluster: ClusterState, how: readonl
   return `etcd ${flags.map(shellWord).join(' ')}`;
 }
 
-/** What a person must add to the line, or check in it. */
+/** Notes on what the operator must add to or check in the start command. */
 export function startNotes(member: NewMember, cluster: ClusterState): string[] {
   const { members, sharedFlags } = cluster;
   const lacks = (name: string): boolean => !sharedFlags.some((flag) => flag.startsWith(`--${name}=`));
@@ -71,7 +74,7 @@ export function startNotes(member: NewMember, cluster: ClusterState): string[] {
   );
   return [
     ...guessNote(member, cluster),
-    // A database above the quota of one member stops the writes of all.
+    // If the database exceeds any one member's quota, the whole cluster rejects writes.
     lacks('quota-backend-bytes') &&
       `Use the same --heartbeat-interval, --election-timeout and --quota-backend-bytes (at least ${formatBytes(quotaBytes)}) as the other members. Add any that are missing below; etcdmark could not detect them.`,
     usesTls &&
@@ -101,7 +104,10 @@ function sharesMachine(peerUrl: string, { members }: ClusterState): boolean {
   return others.some((url) => new URL(url).hostname === new URL(peerUrl).hostname);
 }
 
-/** On a machine of its own, a member uses the same client port as the others; otherwise the one before its peer port, as etcd does. */
+/**
+ * On a dedicated host, a member uses the same client port as the others. Otherwise it uses its peer port minus one,
+ * like etcd's defaults.
+ */
 function clientUrlFor(peerUrl: string, cluster: ClusterState): string {
   const example = cluster.members.flatMap(({ clientUrls }) => clientUrls)[0] ?? 'http://127.0.0.1:2379';
   const { hostname, port } = new URL(peerUrl);

@@ -1,6 +1,6 @@
 /**
- * What runbooks are made of. A step is an action that `--run` can do, or lines that only a person can run on the right machine. The
- * printed text and `--run` come from the same steps.
+ * Building blocks for runbooks. A step is either an action that `--run` can execute, or commands that the operator must
+ * run on a specific host. The printed text and `--run` use the same steps.
  */
 import type { z } from 'zod';
 import { OperationError } from '../../common/base/errors.ts';
@@ -35,14 +35,14 @@ export type Writer = (cluster: ClusterState, details: Details) => Procedure;
 
 export interface Snapshot {
   readonly path: string;
-  /** To which it returns. */
+  /** The revision that a restore recovers to. */
   readonly revision: number;
   readonly isPacked?: boolean;
   readonly lacksChecksum?: boolean;
 }
 
 export interface Details {
-  /** The member to replace, or to start again from. */
+  /** The member to replace or to recover from. */
   readonly member?: string | undefined;
   readonly add: readonly NewMember[];
   readonly snapshot?: Snapshot | undefined;
@@ -55,7 +55,7 @@ export function step(title: string, ...lines: string[]): Step {
   return { title, lines };
 }
 
-/** Access is set once, so that each line stays short. etcdctl refuses a flag if its variable is set too. */
+/** Exports the credentials once, to keep the commands short. etcdctl rejects a flag if its variable is also set. */
 export function preparation({ access }: ClusterState): Step {
   const files = {
     ETCDCTL_CACERT: access.caCert,
@@ -100,7 +100,10 @@ export function write(members: readonly ClusterMember[]): Step {
   };
 }
 
-/** Tries 60 times. etcd refuses a change for some seconds after the last one, and a member needs time to start. */
+/**
+ * Retries a command up to 60 times. etcd rejects a membership change for a few seconds after the last one, and members
+ * need time to start.
+ */
 export function patiently(line: string): string {
   return `(for i in $(seq 60); do ${line} && exit; sleep 1; done; exit 1)`;
 }
@@ -130,7 +133,7 @@ interface Voters {
   readonly hasMajority: boolean;
 }
 
-/** Throws if the silent ones cannot all be lost. */
+/** Throws if a majority is unreachable from this host although the cluster has quorum. */
 export function votersOf({ members, hasQuorum }: ClusterState): Voters {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const answering = voters.filter(({ status }) => status !== undefined);
@@ -144,7 +147,7 @@ export function votersOf({ members, hasQuorum }: ClusterState): Voters {
   return { answering, silent, hasMajority };
 }
 
-/** Throws unless all voters answer and none is corrupt. */
+/** Returns the voting members. Throws if any is unreachable or corrupt. */
 export function soundVoters(cluster: ClusterState): ClusterMember[] {
   const { answering, silent, hasMajority } = votersOf(cluster);
   if (silent.length > 0) {
@@ -160,7 +163,7 @@ export function hasAlarm({ members }: ClusterState, alarm: string): boolean {
   return members.some(({ status }) => status?.alarms.includes(alarm));
 }
 
-/** Throws if a CORRUPT alarm concerns any member but those that are `leaving`. */
+/** Throws if a CORRUPT alarm affects any member that is not in `leaving`. */
 export function assertNotCorrupt(cluster: ClusterState, leaving: readonly ClusterMember[] = []): void {
   if (!hasAlarm(cluster, 'CORRUPT')) return;
   const ids = new Set(cluster.members.flatMap(({ status }) => status?.corruptIds ?? []));

@@ -1,4 +1,7 @@
-/** Procedures that need a distribution's own tools, which no test can run. They get the state, the checks, and the vendor's page. */
+/**
+ * Procedures that need a distribution's own tools, which our tests cannot run. These print only the cluster state,
+ * checks and a vendor link.
+ */
 import { DISTRIBUTIONS, type DistributionId } from '../host/distributions.ts';
 import { formatBytes } from '../results/run/index.ts';
 import type { ClusterMember, ClusterState } from './cluster-state.ts';
@@ -6,7 +9,7 @@ import { leavingMembers } from './membership.ts';
 import { aboutBackup, survivorOf } from './recovery.ts';
 import { namesOf, soundVoters, step, type Details, type Procedure } from './steps.ts';
 
-/** By runbook. */
+/** The vendor link and extra checks, by runbook name. */
 type Pages = Readonly<Record<string, readonly [address: string, ...checks: string[]]>>;
 
 export const KUBEADM_JOIN_PAGE =
@@ -108,7 +111,7 @@ const FIRST_CHECKS: Readonly<Record<string, readonly string[]>> = {
   restore: ['Confirm that the backup is from this cluster, and that losing all later writes is acceptable', COPY],
 };
 
-/** Throws if the members that answer show that this is the wrong runbook. */
+/** Throws if the state of the reachable members shows that this runbook does not apply. */
 export function vendorProcedure(name: string, cluster: ClusterState, details: Details): Procedure {
   const { members, distribution = 'systemd' } = cluster;
   const [address, ...checks] = VENDOR_PAGES[distribution][name]!;

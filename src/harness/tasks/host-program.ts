@@ -1,4 +1,4 @@
-/** Finds or builds the executable file that is carried to other hosts. */
+/** Finds or builds the executable that is copied to remote hosts. */
 import { statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,13 +19,13 @@ export async function hostProgram(named: string | undefined, context: TaskContex
       'the executable for the hosts can only be built on Linux: run npm run build:executable on a Linux host, and pass the result with --executable FILE',
     );
   }
-  // A copy of the source keeps the file until its code changes.
+  // A source checkout caches the executable until the code changes.
   const compiledMs = changedMs('harness.tsbuildinfo');
   if (compiledMs > 0) {
     const isCurrent = changedMs('etcdmark') > Math.max(compiledMs, changedMs('common.tsbuildinfo'));
     return isCurrent ? readProgram(pathOf('etcdmark')) : build(pathOf('etcdmark'), context);
   }
-  // The folder of an installed package may belong to another user.
+  // The directory of an installed package may belong to another user.
   const folder = makeOwnFolder(tmpdir());
   try {
     return await build(join(folder.directory, 'etcdmark'), context);

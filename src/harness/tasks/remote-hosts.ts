@@ -1,4 +1,4 @@
-/** Options of the commands that work on other hosts, over ssh or in Kubernetes, and how these commands start there. */
+/** Options and agent startup for the commands that run on remote hosts, over ssh or in Kubernetes. */
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { startOverSsh, type Agent, type KubernetesOptions, type StartedAgents } from '../fleet/index.ts';
 import { spaceFor, USABLE_SHARE } from '../judge/sizing.ts';
@@ -43,7 +43,10 @@ interface HostArguments {
   readonly sudo?: boolean;
 }
 
-/** Throws UsageError if --hosts and --kubernetes are combined, or options of Kubernetes, also `others`, stand without it. */
+/**
+ * Throws UsageError if --hosts is combined with --kubernetes, or if a Kubernetes option (including `others`) is given
+ * without it.
+ */
 export function assertPlace(
   args: Values<typeof KUBERNETES_OPTIONS> & { readonly hosts: string | undefined; readonly kubernetes: boolean },
   others: readonly string[] = [],
@@ -96,7 +99,7 @@ export async function startOnHosts(
   return { agents: agents.sort(inOrder), failed: failed.sort(inOrder), close };
 }
 
-/** Splits at commas and white space. The list may be the text of a file, with comments from # to the end of a line. */
+/** Splits on commas and whitespace. The list may be the contents of a file with # comments. */
 function splitNames(list: string): string[] {
   return list
     .replaceAll(/#.*/g, '')
@@ -115,7 +118,7 @@ function hostsOf(list: string | undefined): string[] {
 }
 
 const GIB = 2 ** 30;
-/** Source: HyperShift's API, the default size of the volume of a hosted etcd. */
+/** Source: HyperShift's API, the default volume size for a hosted etcd. */
 const USUAL_VOLUME_GIB = 8;
 
 /** Source: Kubernetes, "Object Names and IDs": a DNS subdomain. */
@@ -160,7 +163,7 @@ export const CLASS_OPTIONS = {
   ),
 };
 
-/** Large enough that no class fails for a size that the user did not choose. */
+/** The default PVC size, large enough that no class fails because of a size that the user did not choose. */
 export function usualVolumeBytes(quotaBytes: number = 0): number {
   return Math.max(USUAL_VOLUME_GIB, Math.ceil(spaceFor(quotaBytes) / USABLE_SHARE / GIB)) * GIB;
 }
@@ -171,7 +174,7 @@ interface ProbeArguments extends ClusterArguments {
   readonly strictCommits: boolean;
 }
 
-/** The same options as flags of `etcdmark probe`, for a pod. Throws UsageError for a profile that is not in the image. */
+/** Converts the options to `etcdmark probe` flags for a pod. Throws UsageError for a profile that is not in the image. */
 export function probeFlags({
   profile,
   set,

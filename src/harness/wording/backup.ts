@@ -1,4 +1,4 @@
-/** The verdict on a backup in words. */
+/** Messages for backup verdicts. */
 import type { BackupRuling } from '../judge/backup.ts';
 import { countOf, formatBytes, formatCount, formatSeconds, formatShare, type Verdict } from '../results/run/index.ts';
 import { worded, type Wording } from './wording.ts';

@@ -1,4 +1,4 @@
-/** `etcdmark backup check`: restores a backup, to find out whether it can be used and how long that takes. */
+/** `etcdmark backup check`: verifies a backup with a timed test restore. */
 import { isSea } from 'node:sea';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
@@ -59,7 +59,8 @@ export const backupCommand = defineCommand({
         'this executable does not include the bundled server: add --etcd BINARY to restore into a real etcd',
       );
     }
-    // Only a note: a nightly check on a control-plane node must not begin to fail, and it writes little more than saving the backup did.
+    // Warn instead of failing, so that nightly checks on control-plane nodes keep working. The restore writes little
+    // more than saving the backup did.
     const [live] = endangeredEtcds([{ kind: 'bundled', ...definedOf({ dataRoot: args.dataRoot }) }]);
     if (live)
       progress.note(

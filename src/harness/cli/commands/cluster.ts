@@ -20,7 +20,7 @@ export const clusterCommand = defineCommand({
     const { signal, stdout, log } = context;
     const { stop, ...cluster } = await clusterTask(args, context);
     try {
-      // One line, so that a script can read it while the cluster runs.
+      // Print a single line, so that a script can parse it while the cluster runs.
       if (args.json) stdout.write(`${JSON.stringify(answered(cluster))}\n`);
       else await print(cluster, args, context);
       if (!signal.aborted) await once(signal, 'abort');

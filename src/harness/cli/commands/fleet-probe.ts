@@ -1,4 +1,4 @@
-/** `etcdmark fleet probe`: tests the disks of all members of a cluster, each on its own host. */
+/** `etcdmark fleet probe`: probes the disk on each host of a cluster. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { classesDocument, fleetDocument, type FleetLimits } from '../../assemble/fleet.ts';
@@ -67,7 +67,7 @@ const OPTIONS = {
   kubernetes: toggle('--kubernetes', 'Probe the control-plane nodes of a Kubernetes cluster, using kubectl'),
   ...ACCEPTANCE_OPTIONS,
   ...PROBED_CLUSTER,
-  // Earlier releases had the selector under this name.
+  // For backward compatibility, --nodes also accepts a node selector.
   nodes: {
     ...PROBED_CLUSTER.nodes,
     isForOthers: () => false,
@@ -180,7 +180,7 @@ function probeOptions(args: FleetArguments, context: CommandContext): Omit<Probe
 
 async function qualifyClasses(given: FleetArguments, context: CommandContext): Promise<number> {
   const args = without(given, ['peerRttMs'], context, (flag) => notForClasses(flag, ALTERNATIVES));
-  // Also for the printed Jobs: a wrong profile should show here, and not in the log of a pod.
+  // Validate the options even with --print-yaml, so that a bad profile fails here and not in a pod.
   const probe = probeOptions(args, context);
   const plan = args.plan === undefined ? undefined : readPlan(args.plan, context);
   const claims = {
@@ -201,7 +201,7 @@ async function qualifyClasses(given: FleetArguments, context: CommandContext): P
   });
 }
 
-/** The size of the disk to take, because its speed may need more than the data does. */
+/** Uses the size of the recommended disk, which may be larger than the data requires in order to reach its performance. */
 function orderedBytes(plan: Plan): number {
   const chosen = chosenIn(plan);
   return chosen === undefined ? plannedSize(plan).diskSizeBytes : Math.ceil(chosen.sizeGiB) * 2 ** 30;

@@ -1,4 +1,4 @@
-/** `etcdmark fleet`: work on the hosts of a cluster. Besides the probe, these are the programs that run on the hosts. */
+/** `etcdmark fleet`: the probe command, and the subcommands that run on the hosts. */
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { UsageError } from '../../../common/base/errors.ts';
@@ -37,10 +37,10 @@ const agentCommand = defineCommand({
   examples: [['fleet agent', 'Read requests from standard input, as when started over ssh']],
   options: {},
   run: async (_, { clock, signal, version }) => {
-    // The programs of agents that were killed.
+    // Remove executables left behind by killed agents.
     sweep(tmpdir());
     const environment = environmentOf(version);
-    // The first process of a container sees no others.
+    // PID 1 in a container cannot see the host's processes.
     const isContainer = process.pid === 1;
     await serveAgent({
       input: process.stdin,
@@ -55,7 +55,7 @@ const agentCommand = defineCommand({
   },
 });
 
-/** The sidecar of a probe's pod, which Kubernetes ends last. */
+/** Runs as the sidecar of a probe pod, which Kubernetes terminates last. */
 const cleanCommand = defineCommand({
   name: 'fleet clean',
   summary: 'Remove the temporary directories of a probe when its pod terminates',
@@ -67,7 +67,7 @@ const cleanCommand = defineCommand({
     if (existsSync(`${folder}/member`))
       throw new UsageError(`${folder} contains etcd data: pass the working directory of the probe instead`);
     progress.note(`waiting for SIGTERM or Ctrl-C before removing etcdmark's temporary directories from ${folder}`);
-    // A signal alone does not keep a process running.
+    // A signal handler alone does not keep the process alive.
     while (!signal.aborted) await pause(clock, 3_600_000, signal);
     for (const path of vacate(folder)) progress.note(`kept ${path}: in use, or not created by etcdmark`);
     return EXIT.done;

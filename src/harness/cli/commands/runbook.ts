@@ -1,4 +1,4 @@
-/** `etcdmark runbook`: prints the lines that solve a known problem of one cluster, or does them. */
+/** `etcdmark runbook`: prints or executes a maintenance procedure for a cluster. */
 import { randomBytes } from 'node:crypto';
 import { errorMessage, OperationError, UsageError } from '../../../common/base/errors.ts';
 import { readBolt } from '../../../common/bolt/reader.ts';
@@ -41,7 +41,7 @@ const newMember: Kind<NewMember> = {
   },
 };
 
-/** It may be on another machine, so it need not exist. */
+/** The path may be on another host, so it does not have to exist locally. */
 const directory: Kind<string> = {
   placeholder: 'PATH',
   parse: (value, flag) => {
@@ -77,7 +77,7 @@ const OF_SOME = {
 
 type RunbookArguments = Values<typeof OF_ALL> & Partial<Values<typeof OF_SOME>> & Values<typeof GLOBAL_OPTIONS>;
 
-/** What a runbook takes besides the cluster, and an example with it. */
+/** Runbook-specific options and example arguments. */
 const OWN: Readonly<Record<string, { readonly options: Partial<typeof OF_SOME>; readonly example: string }>> = {
   'replace-member': { options: { member: OF_SOME.member, add: OF_SOME.add }, example: '--member etcd-2' },
   grow: {
@@ -106,7 +106,7 @@ const SUBCOMMANDS = Object.entries(RUNBOOKS).map(([name, { summary, canRun }]) =
       [`${call} --endpoints 10.0.0.1:2379`, 'Print the commands for this cluster'],
       ...(canRun ? [[`${call} --run`, 'Execute the steps from a member host'] as const] : []),
     ],
-    // Where --run cannot do the steps, it is refused. A script must not take the printed lines for a repair.
+    // An unsupported --run is hidden but still rejected, so that a script cannot mistake printed commands for a repair.
     options: { ...options, ...OF_ALL, run: { ...OF_ALL.run, isHidden: !canRun } },
     run: (args, context) => followRunbook(name, args as RunbookArguments, context),
   });
@@ -158,7 +158,7 @@ async function followRunbook(name: string, args: RunbookArguments, context: Comm
     }
     // Expired certificates make members unreachable too.
     if (!['restore', 'lost-quorum', 'renew-certificates'].includes(name)) throw error;
-    // A cluster that only refuses this client may well have its quorum.
+    // A cluster that merely rejects this client may still have quorum.
     if (
       name === 'lost-quorum' &&
       !(error instanceof EndpointError && ['refused', 'silent', 'deadline', 'lost'].includes(error.problem))

@@ -14,7 +14,7 @@ import { answeredError, EndpointError, isServiceError } from './endpoint-errors.
 import { type ControlOptions, DEFAULT_COMMAND_TIMEOUT_MS } from './settings.ts';
 
 export interface CallOptions {
-  /** Replaces the client's timeout. Streams have no timeout by default. */
+  /** Overrides the client's timeout. Streams have no timeout by default. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
@@ -22,7 +22,7 @@ export interface CallOptions {
 type Request = MessageInput<MessageName>;
 type Response = Message<MessageName>;
 
-/** Calls that change nothing and can be repeated. Source: etcd clientv3, retry.go, policy `repeatable`. */
+/** Read-only calls that are safe to retry. Source: etcd clientv3, retry.go, policy `repeatable`. */
 const REPEATABLE: ReadonlySet<Method> = new Set<Method>([
   METHODS.range,
   METHODS.leaseTimeToLive,
@@ -75,7 +75,7 @@ export class Caller {
   readonly #channels: readonly Channel[];
   readonly #session: Session;
   readonly #timeoutMs: number;
-  /** The endpoint that answered last. */
+  /** Index of the endpoint that responded last. */
   #current = 0;
 
   constructor(channels: readonly Channel[], session: Session, timeoutMs = DEFAULT_COMMAND_TIMEOUT_MS) {
@@ -101,7 +101,7 @@ export class Caller {
     });
   }
 
-  /** On the wire, this is a stream in both directions with one request. */
+  /** Implemented as a bidirectional stream with a single request. */
   async serverStream(method: Method, request: Request, options?: CallOptions): Promise<ServerStream<Response>> {
     const stream = await this.bidi(method, options);
     stream.send(request);
@@ -137,8 +137,8 @@ export class Caller {
   }
 
   /**
-   * Runs `body` with the first endpoint that can be reached, beginning with the one that answered last. A `repeatable` call is also
-   * repeated at the next endpoint if the connection is lost during the call.
+   * Runs `body` against the first reachable endpoint, starting with the one that responded last. A `repeatable` call is
+   * also retried on the next endpoint if the connection is lost mid-call.
    */
   async #atAnyEndpoint<T>(
     remaining: () => number,
@@ -166,13 +166,16 @@ export class Caller {
   }
 }
 
-/** The remaining part of a timeout that begins now; at least 1 ms, so that the call itself fails with a timeout. */
+/**
+ * Starts a timeout and returns a getter for the remaining time. The result is at least 1 ms, so that the call itself
+ * times out.
+ */
 function countdown(timeoutMs: number): () => number {
   const start = performance.now();
   return () => Math.max(1, timeoutMs - (performance.now() - start));
 }
 
-/** The first arguments of every call of grpc-js. */
+/** The leading arguments of every grpc-js call: path, serializer and deserializer. */
 function wireOf(method: Method): [path: string, (request: Request) => Buffer, (bytes: Buffer) => Response] {
   const requests = codecs[method.request] as unknown as Codec<MessageName>;
   const responses = codecs[method.response] as unknown as Codec<MessageName>;
@@ -206,7 +209,7 @@ function invoke(
   });
 }
 
-/** Converts an error of grpc-js to one with the cause. */
+/** Converts a grpc-js error into an error that states the cause. */
 async function failureOf(
   channel: Channel,
   path: string,
@@ -228,7 +231,7 @@ async function failureOf(
   return new EndpointError(endpoint, 'lost', `lost the connection during ${path}: ${error.details}`, unsent);
 }
 
-/** The answers of a call, in order. Leaving the loop early cancels the call. */
+/** The responses of a call, in order. Leaving the loop early cancels the call. */
 export interface ServerStream<A> extends AsyncIterable<A> {
   cancel(): void;
 }
@@ -236,11 +239,11 @@ export interface ServerStream<A> extends AsyncIterable<A> {
 export interface BidiStream<Q, A> extends ServerStream<A> {
   /** Queues the request. The queue has no limit, because control calls send little. */
   send(request: Q): void;
-  /** Ends the requests. More answers can still arrive. */
+  /** Half-closes the stream. More responses can still arrive. */
   end(): void;
 }
 
-/** The answers of `call`, with its error converted by `translate`. After `cancel` the stream ends without an error. */
+/** Wraps `call`, converting errors with `translate`. After `cancel`, the stream ends without an error. */
 function bidiStream<Q, A>(
   call: ClientDuplexStream<Q, A>,
   translate: (error: unknown) => Promise<Error>,

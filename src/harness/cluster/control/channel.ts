@@ -1,4 +1,4 @@
-/** The gRPC channel to one endpoint. It connects when first used; `diagnose` explains its failures. */
+/** A lazily connected gRPC channel to one endpoint. `diagnose` explains connection failures. */
 import { isIP, type Socket } from 'node:net';
 import { type ChannelCredentials, Client, connectivityState } from '@grpc/grpc-js';
 import { diagnose, EndpointError, type Diagnosis } from './endpoint-errors.ts';
@@ -13,7 +13,7 @@ export class Channel {
   readonly #tls: TlsOptions | undefined;
   readonly #dialTimeoutMs: number;
   #client: Client | undefined;
-  /** Connections whose TLS handshake has not ended. */
+  /** Sockets with a TLS handshake in progress. */
   readonly #handshakes = new Set<Socket>();
 
   constructor(endpoint: Endpoint, tls: TlsOptions | undefined, dialTimeoutMs: number) {
@@ -44,7 +44,7 @@ export class Channel {
   close(): void {
     this.#client?.close();
     this.#client = undefined;
-    // grpc-js forgets these. A server that never answers them would keep the process alive.
+    // grpc-js leaks these sockets. A server that never responds would keep the process alive.
     for (const socket of this.#handshakes) socket.destroy();
   }
 
@@ -80,7 +80,7 @@ export class Channel {
   }
 }
 
-/** The endpoint's name for grpc-js. */
+/** Formats the endpoint as a grpc-js target. */
 function target({ address }: Endpoint): string {
   if ('path' in address) return `unix:${address.path}`;
   if (isIP(address.host) === 6) return `ipv6:[${address.host}]:${address.port}`;

@@ -31,17 +31,17 @@ type ControlCalls = UnaryCalls & ServerStreamCalls & BidiCalls;
 
 export type ControlClient = ControlCalls & {
   readonly endpoints: readonly Endpoint[];
-  /** The same calls, but only to this endpoint: for Status, Defragment and others that concern one member. */
+  /** Pins calls to one endpoint, for per-member RPCs such as Status and Defragment. */
   at(endpoint: string): ControlCalls;
   close(): void;
 };
 
 /**
- * Creates a client for control calls. It connects when first used, and keeps using one endpoint until that endpoint fails.
+ * Creates a client for control calls. The client connects lazily and sticks to one endpoint until that endpoint fails.
  *
- * A call rejects with ApiError for an error from etcd, and with EndpointError (an OperationError) if the endpoint cannot be reached,
- * is not etcd, or does not answer in time. It is repeated at the next endpoint only if it was not sent, or if it changes nothing and
- * the connection was lost.
+ * A call rejects with ApiError for an etcd error, and with EndpointError (an OperationError) if the endpoint is
+ * unreachable, is not etcd or times out. A call is retried on the next endpoint only if it was not sent, or if it is
+ * read-only and the connection was lost.
  *
  * @throws UsageError for an invalid endpoint.
  */
@@ -65,7 +65,7 @@ export function connectControl(options: ControlOptions): ControlClient {
   };
 }
 
-/** With a client that is closed when `use` has ended. */
+/** Calls `use` with a new client, and closes the client afterward. */
 export async function withControl<T>(options: ControlOptions, use: (control: ControlClient) => Promise<T>): Promise<T> {
   const control = connectControl(options);
   return use(control).finally(() => control.close());

@@ -1,7 +1,7 @@
 /**
- * Finds out why a call to an endpoint failed. gRPC's own errors do not distinguish a refused connection from a server that expects
- * TLS. So a raw connection sends the start of HTTP/2 and looks at the first bytes of the answer; if TLS may be the problem, another
- * connection tries a handshake.
+ * Diagnoses why a call to an endpoint failed. gRPC errors do not distinguish a refused connection from a server that
+ * requires TLS, so this module sends the HTTP/2 preface over a raw connection and inspects the response. If TLS may be
+ * the problem, a second connection attempts a handshake.
  */
 import { connect as connectTcp, isIP, type NetConnectOpts } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -16,7 +16,7 @@ type EndpointProblem =
 
 export interface Diagnosis {
   readonly problem: EndpointProblem;
-  /** One line, without the endpoint's name. */
+  /** A one-line message that follows the endpoint's address. */
   readonly text: string;
 }
 
@@ -29,7 +29,7 @@ const PEER_PORT = 2380;
 const TLS_ALERT = 0x15;
 const TLS_HANDSHAKE = 0x16;
 
-/** Undefined if the endpoint answers as an HTTP/2 server does: the connection is then not the problem. */
+/** Returns undefined if the endpoint responds like an HTTP/2 server, which rules out a connection problem. */
 export async function diagnose(
   endpoint: Endpoint,
   tls: TlsOptions | undefined,
@@ -46,7 +46,7 @@ export async function diagnose(
     return { problem: 'not-etcd', text: 'is not an etcd client port: it responded with HTTP/1 instead of gRPC' };
   }
   if (bytes.length > 0) return { problem: 'not-etcd', text: 'is not etcd: the response is not HTTP/2' };
-  // Some TLS servers close a plain connection without an answer.
+  // Some TLS servers close a plaintext connection without responding.
   if ((await handshake(endpoint, { insecureSkipVerify: true }, timeoutMs)).spoke) return WANTS_TLS;
   return plain.closed
     ? { problem: 'lost', text: 'accepted the connection but closed it without responding' }
@@ -63,11 +63,11 @@ const WANTS_PLAIN: Diagnosis = {
   text: 'does not accept TLS: use http://',
 };
 
-/** OpenSSL's alerts of a server that does not accept the client without or with its certificate. */
+/** OpenSSL alerts for a missing or rejected client certificate. */
 const CLIENT_REFUSED =
   /ALERT_(?:CERTIFICATE_REQUIRED|BAD_CERTIFICATE|HANDSHAKE_FAILURE|UNKNOWN_CA|CERTIFICATE_UNKNOWN)/;
 
-/** What to type instead if a certificate or its key is the problem; undefined if it is not. */
+/** Describes a certificate or key error with its remedy. Returns undefined for other errors. */
 export function certificateProblem(error: unknown, tls: TlsOptions | undefined): string | undefined {
   const code = errorCode(error) ?? '';
   if (CLIENT_REFUSED.test(code)) {
@@ -117,7 +117,7 @@ interface Heard {
 
 const NO_CONNECTION = Object.assign(new Error('connection timed out'), { code: 'ETIMEDOUT' });
 
-/** Connects, sends `opening` and collects the first bytes of the answer. Without an opening it only connects. */
+/** Connects, sends `opening` if given, and collects the first bytes of the response. */
 function listen(endpoint: Endpoint, timeoutMs: number, opening: Buffer | undefined): Promise<Heard> {
   return new Promise((resolve) => {
     let bytes = Buffer.alloc(0);
@@ -144,9 +144,9 @@ function listen(endpoint: Endpoint, timeoutMs: number, opening: Buffer | undefin
 
 interface Handshake {
   readonly error: Error | undefined;
-  /** Whether the server chose HTTP/2 and answered. */
+  /** Whether the server negotiated HTTP/2 and responded. */
   readonly http2: boolean;
-  /** Whether the server answered with TLS at all. */
+  /** Whether the server responded with TLS at all. */
   readonly spoke: boolean;
 }
 
@@ -169,7 +169,7 @@ function handshake(endpoint: Endpoint, tls: TlsOptions, timeoutMs: number): Prom
     socket.setTimeout(timeoutMs, () => done(new Error('handshake timed out')));
     socket.on('secureConnect', () => {
       secure = true;
-      // Servers reject a missing client certificate only after the handshake, so wait for the first answer.
+      // Servers reject a missing client certificate only after the handshake, so wait for the first response.
       if (socket.alpnProtocol === 'h2') socket.write(OPENING);
       else done();
     });
@@ -179,7 +179,7 @@ function handshake(endpoint: Endpoint, tls: TlsOptions, timeoutMs: number): Prom
   });
 }
 
-/** True for a TLS alert or an invalid certificate, false for a broken connection or an answer that is not TLS. */
+/** True for a TLS alert or an invalid certificate; false for a broken connection or a non-TLS response. */
 function isTlsError(error: Error): boolean {
   const code = errorCode(error) ?? '';
   if (/^E[A-Z]+$/.test(code) && code !== 'EPROTO') return false;
@@ -212,11 +212,11 @@ function oneLine(text: string): string {
   return text.trim().replace(/\s+/g, ' ');
 }
 
-/** An endpoint cannot be reached, is not etcd, or stopped answering. */
+/** An endpoint is unreachable, is not etcd, or stopped responding. */
 export class EndpointError extends OperationError {
-  /** 'deadline': the endpoint is reachable, but did not answer the call in time. */
+  /** 'deadline' means that the endpoint is reachable but the call timed out. */
   readonly problem: EndpointProblem | 'deadline';
-  /** The request was not sent, so any request may be repeated at another endpoint. */
+  /** True if the request was never sent, and is therefore safe to retry on another endpoint. */
   readonly unsent: boolean;
 
   constructor(endpoint: string, problem: EndpointProblem | 'deadline', text: string, unsent: boolean) {
@@ -230,7 +230,7 @@ export function isServiceError(error: unknown): error is ServiceError {
   return error instanceof Error && 'code' in error && typeof error.code === 'number' && 'details' in error;
 }
 
-/** The error that etcd answered; undefined if the error is about the connection. */
+/** Converts an error response from the server. Returns undefined for connection errors. */
 export function answeredError(
   endpoint: string,
   path: string,
@@ -264,7 +264,10 @@ export function answeredError(
   }
 }
 
-/** For a compaction, which is done already if nothing was written since the last one, as in a full database. */
+/**
+ * Ignores the "already compacted" error, which occurs if nothing was written since the last compaction (as in a full
+ * database).
+ */
 export function unlessCompacted(error: unknown): void {
   if (!(error instanceof ApiError && error.name === 'compacted')) throw error;
 }

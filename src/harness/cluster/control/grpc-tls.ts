@@ -1,4 +1,4 @@
-/** TLS for a channel of @grpc/grpc-js. */
+/** TLS credentials for a @grpc/grpc-js channel. */
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { type ChannelCredentials, type ChannelOptions, credentials } from '@grpc/grpc-js';

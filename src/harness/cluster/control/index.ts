@@ -1,6 +1,6 @@
 /**
- * Control calls: every RPC of etcd's API, typed, on @grpc/grpc-js with our codecs. For status, members, alarms, compaction,
- * snapshots and everything else that is not load.
+ * A typed client for every etcd RPC, built on @grpc/grpc-js with our codecs. Used for status, membership, alarms,
+ * compaction, snapshots and everything else that is not part of a workload.
  *
  *     const etcd = connectControl({ endpoints: ['127.0.0.1:2379'] });
  *     const { kvs } = await etcd.range({ key: 'a', rangeEnd: 'b' });

@@ -1,21 +1,21 @@
-/** How to reach an etcd: endpoints, TLS and user, from flags and from etcdctl's ETCDCTL_* variables. */
+/** Connection settings (endpoints, TLS and user) from flags and etcdctl's ETCDCTL_* variables. */
 import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import { errorMessage, OperationError, UsageError } from '../../../common/base/errors.ts';
 import { splitAddresses } from '../../../common/base/units.ts';
 import { readUserBytes } from '../../../common/platform/user-file.ts';
 
-/** What a connection alone does not tell about a cluster. */
+/** Cluster details that cannot be discovered over the connection. */
 interface Layout {
-  /** URLs, without /metrics. */
+  /** Base URLs, without /metrics. */
   readonly metricsEndpoints?: readonly string[] | undefined;
-  /** Of the keys of Kubernetes, with a slash at the end. */
+  /** The Kubernetes key prefix, with a trailing slash. */
   readonly keyPrefix?: string | undefined;
 }
 
-/** The settings as given. Missing ones have etcdctl's defaults. */
+/** Raw connection settings. Missing values default as in etcdctl. */
 export interface ConnectionSettings extends Layout {
   readonly endpoints?: readonly string[] | undefined;
-  /** Paths of PEM files. */
+  /** Paths to PEM files. */
   readonly caCert?: string | undefined;
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
@@ -36,12 +36,12 @@ export interface TlsOptions {
 }
 
 export interface ControlOptions extends Layout {
-  /** Tried in this order until one can be reached. */
+  /** Endpoints are tried in order until one is reachable. */
   readonly endpoints: readonly (string | Endpoint)[];
   /** If set, endpoints without a scheme use TLS. */
   readonly tls?: TlsOptions | undefined;
   readonly user?: { readonly name: string; readonly password: string } | undefined;
-  /** For each unary call, including the time to connect. */
+  /** Timeout for each unary call, including the time to connect. */
   readonly timeoutMs?: number | undefined;
   readonly dialTimeoutMs?: number | undefined;
 }
@@ -146,16 +146,16 @@ function parseBoolean(text: string | undefined, what: string): boolean | undefin
 
 /** The address of an etcd's client port. */
 export interface Endpoint {
-  /** As it was written. */
+  /** The endpoint as the user typed it. */
   readonly text: string;
   /** A TCP address or the path of a unix socket. */
   readonly address: { readonly host: string; readonly port: number } | { readonly path: string };
-  /** Whether the scheme asks for TLS; undefined without a scheme: the TLS options then decide. */
+  /** Whether the scheme requires TLS. Undefined without a scheme, in which case the TLS options decide. */
   readonly secure: boolean | undefined;
 }
 
 /**
- * `host:port`, `[v6]:port`, `http://host:port`, `https://host:port`, `unix:///path` or `unixs:///path`.
+ * Parses `host:port`, `[v6]:port`, `http://host:port`, `https://host:port`, `unix:///path` or `unixs:///path`.
  *
  * @throws UsageError for anything else.
  */

@@ -1,4 +1,4 @@
-/** What a Prometheus has stored of one cluster, as the readings that its members would have given. */
+/** Reads the history of one cluster from Prometheus, and converts it into per-member readings. */
 import { OperationError, UsageError } from '../../../common/base/errors.ts';
 import { shellWord } from '../../../common/base/shell.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, SERVER_ID } from './names.ts';
@@ -6,13 +6,13 @@ import { matchersOf, queryLabels, queryRange, type Labels, type Prometheus, type
 import { readingOf, type Reading } from './readings.ts';
 import { clustersOf, membersOf, nameOf, selectorOf, type ScrapeTarget } from './scrape-targets.ts';
 
-/** In ms since 1970, as all times of a history. */
+/** All times in a history are Unix milliseconds. */
 export interface Period {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** The worst of the scrapes in the step that ends at `atMs`. */
+/** The worst scrape result in the step that ends at `atMs`. */
 export interface Scrape {
   readonly atMs: number;
   readonly isUp: boolean;
@@ -22,7 +22,7 @@ export interface Scrape {
 export interface MemberHistory {
   readonly name: string;
   readonly id?: string | undefined;
-  /** Ascending, at most one for each step. Counters are as the member told them: `changeBetween` knows about resets. */
+  /** In time order, at most one per step. Counters are raw values; `changeBetween` handles resets. */
   readonly readings: readonly Reading[];
   readonly scrapes: readonly Scrape[];
 }
@@ -30,19 +30,19 @@ export interface MemberHistory {
 export interface History extends Period {
   readonly stepS: number;
   readonly members: readonly MemberHistory[];
-  /** With a warning, data may be missing. */
+  /** Warnings from the server, which may indicate missing data. */
   readonly warnings: readonly string[];
 }
 
-/** One a minute for a day. Prometheus allows 11,000, but counters lose nothing between two steps. */
+/** One step per minute for a day. Prometheus allows 11,000, but counters lose nothing between steps. */
 const MOST_STEPS = 1_440;
 
-/** Every member has these, without labels of their own. A Prometheus may keep only some metrics. */
+/** Unlabeled metrics that every member exports. Several are listed because Prometheus may keep only some metrics. */
 const MARKERS = [GAUGES.hasLeader, `${HISTOGRAMS.walFsync}_count`, GAUGES.dbSizeBytes];
 
 const NAMES = [
   ...Object.values({ ...COUNTERS, ...GAUGES }),
-  // That of applies has hundreds of series, and only runs use it.
+  // The apply histogram has hundreds of series, and only runs use it.
   ...Object.values(HISTOGRAMS).flatMap((name) => (name === HISTOGRAMS.apply ? [] : `${name}_(bucket|sum|count)`)),
 ].join('|');
 
@@ -120,7 +120,7 @@ async function readMember(server: Prometheus, targets: readonly ScrapeTarget[], 
   return { name, id: targets[0]!.id, readings: inOrder(readings), scrapes: inOrder(scrapes) };
 }
 
-/** Prometheus repeats a scrape at every step until the next one. */
+/** Sorts by time and drops duplicates, because Prometheus repeats a sample at every step until the next scrape. */
 function inOrder<T extends { readonly atMs: number }>(byStep: ReadonlyMap<number, T>): T[] {
   return [...byStep.values()].sort((a, b) => a.atMs - b.atMs).filter(({ atMs }, i, all) => atMs !== all[i - 1]?.atMs);
 }

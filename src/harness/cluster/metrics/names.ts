@@ -1,4 +1,4 @@
-/** Every metric of a member that etcdmark uses. Source: what etcd 3.4 to 3.6 list at /metrics. */
+/** The etcd metrics that etcdmark uses. Source: /metrics of etcd 3.4 to 3.6. */
 
 export const COUNTERS = {
   leaderChanges: 'etcd_server_leader_changes_seen_total',
@@ -7,7 +7,10 @@ export const COUNTERS = {
   heartbeatFailures: 'etcd_server_heartbeat_send_failures_total',
   slowApplies: 'etcd_server_slow_apply_total',
   requests: 'grpc_server_started_total',
-  /** Only the `RANGE_METHODS`. etcd_mvcc_range_total would also count the compares of writes, and each chunk of a stream. */
+  /**
+   * Filtered to `RANGE_METHODS`. etcd_mvcc_range_total would also count transaction compares and each chunk of a
+   * stream.
+   */
   ranges: 'grpc_server_started_total',
   putBytes: 'etcd_debugging_mvcc_total_put_size_in_bytes',
   clientSentBytes: 'etcd_network_client_grpc_sent_bytes_total',
@@ -42,11 +45,11 @@ export const HISTOGRAMS = {
   apply: 'etcd_server_apply_duration_seconds',
   peerRtt: 'etcd_network_peer_round_trip_time_seconds',
   range: 'etcd_server_range_duration_seconds',
-  /** Only with `--metrics extensive`. It has a series for each method, also for streams. */
+  /** Requires `--metrics extensive`. Has one series per method, including streams. */
   call: 'grpc_server_handling_seconds',
 } as const;
 
-/** Its label `server_id` is the id of the member. */
+/** The `server_id` label of this metric is the member ID. */
 export const SERVER_ID = 'etcd_server_id';
 
 export type CounterName = keyof typeof COUNTERS;

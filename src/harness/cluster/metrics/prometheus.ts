@@ -1,4 +1,4 @@
-/** Queries to a Prometheus, or to a server with its API. Source: Prometheus documentation, "HTTP API". */
+/** Queries Prometheus or a compatible server. Source: Prometheus documentation, "HTTP API". */
 import { z } from 'zod';
 import { errorCode, firstLine, OperationError, UsageError } from '../../../common/base/errors.ts';
 import type { TlsOptions } from '../control/index.ts';
@@ -7,17 +7,17 @@ import { httpGet } from '../http.ts';
 export type Labels = Readonly<Record<string, string>>;
 
 export interface Prometheus {
-  /** Without a password, and without a slash at its end. */
+  /** Base URL, without a password or trailing slash. */
   readonly url: string;
-  /** By their names in lower case. Any value can be a secret. */
+  /** Request headers by lowercase name. Any value may be a secret. */
   readonly headers: Labels;
   readonly tls?: TlsOptions | undefined;
   readonly signal: AbortSignal;
-  /** Collects what the server says about its answers, such as that a store was down. */
+  /** Collects warnings from the server, such as an unavailable store. */
   readonly warnings: Set<string>;
 }
 
-/** Seconds since 1970; both ends are steps. */
+/** A query range in Unix seconds. Both ends are inclusive. */
 export interface Steps {
   readonly startS: number;
   readonly endS: number;
@@ -29,7 +29,7 @@ export interface Series {
   readonly points: readonly (readonly [atS: number, value: number])[];
 }
 
-/** A little over the two minutes after which Prometheus gives up by default. */
+/** Slightly above the default Prometheus query timeout of two minutes. */
 const TIMEOUT_MS = 130_000;
 
 const AnswerSchema = z.union([
@@ -37,7 +37,7 @@ const AnswerSchema = z.union([
   z.object({
     status: z.literal('success'),
     warnings: z.string().array().optional(),
-    /** A cluster of VictoriaMetrics answers although some of its storage nodes are down. */
+    /** A VictoriaMetrics cluster returns partial results when some storage nodes are down. */
     isPartial: z.boolean().optional(),
     data: z.object({
       result: z
@@ -52,15 +52,15 @@ const AnswerSchema = z.union([
 
 type Answer = z.infer<typeof AnswerSchema>;
 
-/** The labels of the series that a query has at one time. VictoriaMetrics has no points of its last 30 s in a range. */
+/** Returns the label sets of an instant query. A range query would miss the last 30 s in VictoriaMetrics. */
 export async function queryLabels(server: Prometheus, query: string, atS: number): Promise<Labels[]> {
   return seriesIn(await ask(server, 'query', { query, time: String(atS) }), server).map(({ labels }) => labels);
 }
 
-/** A range that is too much for the server is read in parts, so one series can come in several. */
+/** Splits a range that is too large for the server, so the same series can be returned in several parts. */
 export async function queryRange(server: Prometheus, query: string, steps: Steps): Promise<Series[]> {
   const { startS, endS, stepS } = steps;
-  // For its cache, VictoriaMetrics would move both ends to multiples of the step. Other servers ignore `nocache`.
+  // Without `nocache`, VictoriaMetrics aligns both ends to multiples of the step. Other servers ignore the parameter.
   const range = { start: String(startS), end: String(endS), step: String(stepS), nocache: '1' };
   const answer = await ask(server, 'query_range', { query, ...range });
   if (answer.status === 'error' && /too many samples|maximum resolution/.test(answer.error) && endS > startS) {
@@ -74,7 +74,7 @@ export async function queryRange(server: Prometheus, query: string, steps: Steps
 function seriesIn(answer: Answer, server: Prometheus): Series[] {
   if (answer.status === 'error') {
     const refusal = `Prometheus at ${server.url} rejected the query: ${firstLine(withoutHeaders(answer.error, server))}`;
-    // VictoriaMetrics has one type for all errors.
+    // VictoriaMetrics uses the same type for all errors.
     if (answer.errorType === 'bad_data' || /cannot parse|invalid regexp/.test(answer.error))
       throw new UsageError(`${refusal}. Check --selector`);
     throw new OperationError(`${refusal}. Try a shorter --since`);
@@ -87,7 +87,7 @@ function seriesIn(answer: Answer, server: Prometheus): Series[] {
   }));
 }
 
-/** A server can repeat what it was sent, with or without a scheme such as `Bearer`. */
+/** Redacts header values that the server echoes, with or without a scheme such as `Bearer`. */
 function withoutHeaders(text: string, { headers }: Prometheus): string {
   return Object.values(headers).reduce((rest, value) => {
     const secret = value.replace(/^\w+ +/, '').replace(/\W/g, '\\$&');
@@ -110,7 +110,7 @@ async function ask(server: Prometheus, path: 'query' | 'query_range', parameters
     const hint = isUntrusted ? 'Add --prometheus-cacert FILE' : 'Check --prometheus';
     throw new OperationError(`cannot query Prometheus at ${url}: ${firstLine(error) || errorCode(error)}. ${hint}`);
   });
-  // Source: ErrNoOrgID of grafana/dskit, which Mimir answers with.
+  // Source: ErrNoOrgID in grafana/dskit, which Mimir returns.
   if (status !== 200 && body.includes('no org id'))
     throw new OperationError(`Prometheus at ${url} requires a tenant: add --prometheus-header X-Scope-OrgID=TENANT`);
   if (status === 401 || status === 403) {
@@ -128,7 +128,7 @@ async function ask(server: Prometheus, path: 'query' | 'query_range', parameters
   }
 }
 
-/** `job="etcd",instance="a:2379"`. */
+/** Formats labels as matchers, such as `job="etcd",instance="a:2379"`. */
 export function matchersOf(labels: Labels): string {
   const quoted = (name: string): string => (/^\w+$/.test(name) ? name : JSON.stringify(name));
   return Object.entries(labels)

@@ -1,4 +1,4 @@
-/** A member's /metrics at one instant, and what the member counted between two such readings. */
+/** A sample of a member's /metrics, and the difference between two samples. */
 import type { Message } from '../../../common/api/index.ts';
 import { mapDefined } from '../../../common/base/defined.ts';
 import { COUNTERS, GAUGES, HISTOGRAMS, RANGE_METHODS, type HistogramName, type ValueName } from './names.ts';
@@ -10,25 +10,25 @@ import { sum } from '../../results/stats/index.ts';
 /** A metric that the member does not export is absent. */
 export interface Figures extends Readonly<Partial<Record<HistogramName, Buckets | undefined>>> {
   readonly values: Readonly<Partial<Record<ValueName, number>>>;
-  /** The part that is about one other member, by its id in hexadecimal. */
+  /** Per-peer metrics, by hexadecimal member ID. */
   readonly peers?: Readonly<Record<string, Figures>>;
-  /** The times of the unary gRPC methods that were called. */
+  /** Latency histograms of the unary gRPC methods that were called. */
   readonly calls?: Readonly<Record<string, Buckets>>;
 }
 
 export interface Reading extends Figures {
   readonly member: string;
-  /** When the answer arrived (CLOCK_MONOTONIC). */
+  /** When the response arrived (CLOCK_MONOTONIC). */
   readonly atMs: number;
-  /** Why its metrics could not be read. It then has no values. */
+  /** Why the scrape failed. If set, the reading has no values. */
   readonly metricsError?: string;
-  /** How long it had not answered when the sampling was aborted. */
+  /** How long the member had been unresponsive when sampling was aborted. */
   readonly silentMs?: number;
   readonly status?: Message<'StatusResponse'>;
   readonly kernel?: KernelCounters;
-  /** The number of its CPUs is unknown. */
+  /** The member runs on another host, so its CPU count is unknown. */
   readonly isRemote?: boolean;
-  /** How long it took for its metrics, for a call that it answers alone, and for a read that the leader confirms. */
+  /** Latencies of the metrics scrape, a member-local call and a linearizable read. */
   readonly answers?: Readonly<Partial<Record<'answerMs' | 'pingMs' | 'readMs', number>>>;
 }
 
@@ -38,7 +38,7 @@ export function readingOf(member: string, atMs: number, text: string): Reading {
   return { member, atMs, ...figuresOf(metrics), peers: Object.fromEntries(peers), ...callsOf(metrics) };
 }
 
-/** A stream lasts as long as its client wants. Pasted lines can lack the label `grpc_type`. */
+/** Stream durations depend on the client, so streams are excluded. Pasted lines may lack the `grpc_type` label. */
 const STREAMS = /^(?:Watch|LeaseKeepAlive|Snapshot|Observe|\w+Stream)$/;
 
 function callsOf(metrics: Metrics): Pick<Figures, 'calls'> {
@@ -63,10 +63,10 @@ function figuresOf(metrics: Metrics): Figures {
   };
 }
 
-/** Counters and histograms hold what was added between two readings; gauges are those of the later one. */
+/** Counters and histograms hold the increase between two readings. Gauges hold the later value. */
 export interface Change extends Figures {
   readonly seconds: number;
-  /** All counters then began at zero. */
+  /** The member restarted between the readings, which reset all counters. */
   readonly isRestarted: boolean;
 }
 
@@ -76,7 +76,7 @@ export function changeBetween(before: Reading, after: Reading): Change {
   const peers = Object.entries(after.peers ?? {}).map(([id, now]) => [id, growth(earlier?.peers?.[id], now)] as const);
   const seconds = (after.atMs - before.atMs) / 1_000;
   const { values, ...histograms } = growth(earlier, after);
-  // A process counts the first leader that it sees, although that one may have led all along.
+  // A process counts the first leader that it sees as a leader change, even if no election occurred.
   const { leaderChanges = 0 } = values;
   const withoutFirst = leaderChanges > 0 &&
     leaderChanges === after.values.leaderChanges && { leaderChanges: leaderChanges - 1 };
@@ -89,7 +89,7 @@ export function changeBetween(before: Reading, after: Reading): Change {
   };
 }
 
-/** A later start time alone proves nothing: a process computes it from the clock of its machine, which can be set. */
+/** A later start time alone is not proof of a restart, because it is derived from the host's adjustable clock. */
 function hasRestarted(then: Figures['values'], now: Figures['values']): boolean {
   const hasFallen = (Object.keys(COUNTERS) as ValueName[]).some((name) => (now[name] ?? 0) < (then[name] ?? 0));
   return hasFallen && (now.startedAtS ?? 0) > (then.startedAtS ?? Infinity);
@@ -98,7 +98,7 @@ function hasRestarted(then: Figures['values'], now: Figures['values']): boolean 
 function growth(before: Figures | undefined, after: Figures): Figures {
   const counted = mapDefined(COUNTERS, (_, name) => {
     const [then = 0, now] = [before?.values[name], after.values[name]];
-    // As in Prometheus, a counter that fell was reset, so all of it is new.
+    // As in Prometheus, a counter that decreased was reset, so its whole value is the increase.
     return now === undefined || now < then ? now : now - then;
   });
   return {

@@ -1,4 +1,4 @@
-/** Reads every member once a second, for runs and diagnoses: its metrics, the time of its answers, and what the kernel counts. */
+/** Samples every member once per second for runs and diagnoses: metrics, response times and kernel counters. */
 import { setMaxListeners } from 'node:events';
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
@@ -14,37 +14,37 @@ import { type Reading, readingOf } from './readings.ts';
 import { fetchMetrics } from './source.ts';
 
 export const INTERVAL_MS = 1_000;
-/** A reading that is this late is still taken. Timeouts are whole seconds, so without it each would cost one more. */
+/** A sample that is this late is still taken. Timeouts are whole seconds, so each would otherwise cost an extra second. */
 const GRACE_MS = 100;
 
 export interface SamplerOptions {
   readonly members: readonly Pick<Member, 'name' | 'metricsUrl' | 'pid'>[];
-  /** Those of the first members. Of the others, only the metrics are read. */
+  /** Endpoints of the first entries in `members`. For the remaining members, only metrics are read. */
   readonly endpoints: readonly string[];
   readonly control: ControlClient;
   readonly tls: TlsOptions | undefined;
   /** A key that the user may read. */
   readonly key: ByteString;
-  /** The call that a member answers alone. Its status also tells alarms and the leader, but a database commit can delay it. */
+  /** The member-local call to time. Status also reports alarms and the leader, but a backend commit can delay it. */
   readonly ping: 'memberList' | 'status';
-  /** If not, the metrics are asked for with the calls, which they can delay a little. */
+  /** Scrape after the calls finish. Otherwise the scrape runs concurrently, and can delay them slightly. */
   readonly asksMetricsLast: boolean;
   readonly callTimeoutMs: number;
   readonly metricsTimeoutMs: number;
   readonly countedThreads: CountedThreads;
   readonly clock: Clock;
-  /** `index` is that of the member. */
+  /** `index` is the member's position in `members`. */
   readonly onReading: (reading: Reading, index: number) => void;
 }
 
 interface MemberSampler {
-  /** By member, from before the first call. */
+  /** Kernel counters of each member before the first call. */
   readonly kernelAtStart: readonly (KernelCounters | undefined)[];
   /** Resolves when every member has its first reading. */
   readonly started: Promise<unknown>;
-  /** Reads every member a last time. */
+  /** Takes a final reading of every member. */
   finish(): Promise<void>;
-  /** Waits for no answer. A member that has owed one for a second gets a reading with `silentMs`. */
+  /** Stops without waiting. A member that has been unresponsive for a second gets a reading with `silentMs`. */
   abort(): Promise<void>;
 }
 
@@ -58,17 +58,17 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
   const { members, endpoints, control, tls, key, clock, onReading } = options;
   const kernel = watchKernel(members, clock, options.countedThreads);
   const kernelAtStart = members.map((member) => kernel.read(member));
-  // One connection for all readings: a TLS handshake each second would cost the member more than the answer.
+  // Reuse one connection per member. A TLS handshake every second would cost the member more than the scrape.
   const agents = members.map(
     ({ metricsUrl }) =>
       new (metricsUrl.startsWith('https:') ? HttpsAgent : HttpAgent)({ keepAlive: true, maxSockets: 1 }),
   );
   const [ended, aborted] = [new AbortController(), new AbortController()];
-  // Every member waits for the first, and every call listens to the second.
+  // Every member loop listens to `ended`, and every call to `aborted`.
   setMaxListeners(0, ended.signal, aborted.signal);
   const limit = { timeoutMs: options.callTimeoutMs, signal: aborted.signal };
 
-  /** An error, such as a missing permission, takes as long as an answer. */
+  /** Times errors too, because an error such as "permission denied" takes as long as a response. */
   async function timed<Value>(ask: () => Promise<Value>): Promise<Timed<Value>> {
     const askedMs = clock.nowMs();
     try {
@@ -108,7 +108,7 @@ export function sampleMembers(options: SamplerOptions): MemberSampler {
 
   const startMs = clock.nowMs();
   const firstReadings = members.map((_, index) => read(index));
-  // A member that answers late is not asked again meanwhile, and does not delay the reading of the others.
+  // Each member has its own loop, so a slow member gets no overlapping requests and does not delay the others.
   const loops = firstReadings.map(async (first, index) => {
     await first;
     for (let dueMs = startMs, isLast = false; !isLast; await read(index)) {

@@ -1,9 +1,9 @@
-/** Sorts the targets of a Prometheus into clusters and members. No metric of etcd names its cluster. */
+/** Groups Prometheus targets into clusters and members. No etcd metric identifies the cluster. */
 import { matchersOf, type Labels } from './prometheus.ts';
 
 export interface ScrapeTarget {
   readonly labels: Labels;
-  /** In hexadecimal; unknown if Prometheus drops that metric. */
+  /** Hexadecimal member ID. Undefined if Prometheus drops that metric. */
   readonly id: string | undefined;
   readonly peerIds: readonly string[];
 }
@@ -19,7 +19,7 @@ export function clustersOf(targets: readonly ScrapeTarget[]): ScrapeTarget[][] {
         (name) => !pattern.test(name) || a.labels[name] === b.labels[name],
       );
     if (a.id === undefined || b.id === undefined) return agree(/cluster|^namespace$|^job$/);
-    // Ids follow from addresses, so clusters that were set up alike have the same ones.
+    // Member IDs are derived from addresses, so identically configured clusters have the same IDs.
     if (!agree(/cluster/)) return false;
     const isSamePod = a.labels['pod'] !== undefined && agree(/^pod$|^namespace$/);
     if (a.id === b.id) return nameOf(a) === nameOf(b) || isSamePod;
@@ -27,7 +27,7 @@ export function clustersOf(targets: readonly ScrapeTarget[]): ScrapeTarget[][] {
   });
 }
 
-/** A member is several targets if two jobs scrape it, or if its address changed. */
+/** A member has several targets if two jobs scrape it, or if its address changed. */
 export function membersOf(cluster: readonly ScrapeTarget[]): ScrapeTarget[][] {
   return groupsOf(cluster, (a, b) => nameOf(a) === nameOf(b) || (a.id !== undefined && a.id === b.id));
 }

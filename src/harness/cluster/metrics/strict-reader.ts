@@ -1,33 +1,36 @@
-/** Picks the series that a job uses out of metrics that people have saved or pasted, for etcd and for kube-apiserver. */
+/** Extracts the required series from saved or pasted etcd and kube-apiserver metrics. */
 import { stripVTControlCharacters } from 'node:util';
 import { excerptOf } from '../../../common/base/excerpt.ts';
 import { INPUT_LIMITS, limitText } from '../../../common/base/input-limits.ts';
 import { sampleIn, type NamedSample } from './text.ts';
 
-/** Source: assumed; ten times the longest used line that has all labels of a federated Prometheus. */
+/** Source: assumed; ten times the longest relevant line with all the labels of a federated Prometheus. */
 const MOST_LINE_CHARACTERS = 4_000;
 
-/** What mails, lists, tables, grep, time stamps and tools for many hosts put before a line. */
+/** Line prefixes added by email quoting, lists, tables, grep, timestamps and multi-host tools. */
 const MARGIN = /^(?:[^\s#]+(?::|\]| \|))?(?:[^\p{L}#]|(?<=\d)[TZ])*$/u;
-/** The end of the line before, if its line break was lost. */
+/** Matches the end of the previous line, if the line break was lost. */
 const LINE_BEFORE = String.raw`^[\w:]+(?:\{.*\})? [-+.\de]+|# TYPE \w+ (?:counter|gauge|histogram)`;
-/** After a name: the words of a sentence, the operator of a query, or the rest of a wrapped `# TYPE`. */
+/** Text after a metric name that marks the line as prose, a query or a wrapped `# TYPE`. */
 const PROSE =
   /^(?:\{[^{}]*\})?(?:\[\d+[a-z]+\]|[`'"*)]*(?:[:,.?!]$|[:,.?!]? (?:(?!NaN|Inf)\(?\p{L}+[,:']?\p{L}* \S|(?:[=!<>]=|[<>/*–—-]) |(?:counter|gauge)$)))/u;
-/** These count whole things, so a point in their value separates thousands, or the exponent is lost. */
+/** Integer-valued metrics. A fraction in their value means a thousands separator or a lost exponent. */
 const WHOLE = /(?:_bucket|_count|_bytes|_objects|(?<!seconds)_total)$/;
-/** No digit can follow these. Source: Go writes exponents with two digits. */
+/** Values that cannot have been truncated. Source: Go writes exponents with two digits. */
 const COMPLETE = /(?: 0|e[+-]\d\d| \d{13}|_leader(?:\{.*\})? 1)$/;
 
 export interface UsedSeries {
   /** The full names of the used series, with `_bucket`, `_sum` and `_count`. */
   readonly names: readonly string[];
-  /** The labels without which a series cannot be used, by its name. */
+  /** The required label of a series, by series name. */
   readonly neededLabels?: Readonly<Record<string, string>>;
 }
 
 export class StrictReader {
-  /** The line that was read last, if it is used and may have lost digits. Give the empty line after a final line break too. */
+  /**
+   * The last line read, if it is relevant and may be truncated. Callers must also pass the empty line after a final
+   * line break.
+   */
   openLine: string | undefined;
   private readonly used: UsedSeries;
   private readonly errorOf: (why: string) => Error;
@@ -35,7 +38,7 @@ export class StrictReader {
   private readonly joinedLines: RegExp;
   private count = 0;
 
-  /** The text for `errorOf` continues the name of the input: `is damaged…`. */
+  /** `errorOf` receives text that follows the input's name, such as `is malformed…`. */
   constructor(used: UsedSeries, errorOf: (why: string) => Error) {
     this.used = used;
     this.errorOf = errorOf;
@@ -43,14 +46,17 @@ export class StrictReader {
     this.usedName = new RegExp(`(?<![a-zA-Z_])(?:${used.names.join('|')})(?!\\w)`);
   }
 
-  /** Undefined for other series and other text. Throws for a damaged line of a used series, and beyond the limit. */
+  /**
+   * Returns undefined for irrelevant lines. Throws for a malformed line of a required series, or if the input exceeds
+   * the limit.
+   */
   read(raw: string): NamedSample | undefined {
     this.openLine = undefined;
     const start = raw.slice(0, MOST_LINE_CHARACTERS);
-    // grep --color puts its marks into the names.
+    // grep --color inserts escape sequences into the names.
     const plain = start.includes('\x1b') ? stripVTControlCharacters(start) : start;
     if (!this.usedName.test(plain)) return undefined;
-    // A copy, because a part of a string keeps the whole string alive.
+    // Copy the line, because a substring keeps the whole source string alive.
     const line = Buffer.from(plain)
       .toString()
       .replace(/[“”„]/g, '"')
@@ -74,7 +80,7 @@ export class StrictReader {
   }
 
   private faultOf({ name, series, labels, value }: NamedSample, text: string): string | undefined {
-    // A time stamp has 13 digits. Other digits after a space are the rest of the number.
+    // A timestamp has 13 digits. Any other digits after a space are a split-off part of the value.
     const written = /^ (\S+)(?: \d{13})?$/.exec(text.slice(series.length))?.[1];
     if (written === undefined || !Number.isFinite(value)) return 'expected a metric name and a value';
     if (WHOLE.test(name) && (!Number.isInteger(value) || /^[1-9]\d{0,2}\.000$|e\+[01]$/.test(written)))

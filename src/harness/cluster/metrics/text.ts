@@ -1,4 +1,4 @@
-/** Prometheus' text format as etcd writes it at /metrics, and the histograms in it. */
+/** Parses the Prometheus text format, including histograms. */
 import type { Buckets } from '../../results/run/buckets.ts';
 
 interface Sample {
@@ -20,14 +20,14 @@ const LABELS = String.raw`\{ ?((?:(?:\w+|${QUOTED})=${QUOTED}(?:, ?| ?(?=\})))*)
 const LINE = new RegExp(String.raw`^(([a-zA-Z_:][\w:]*)(?: ?${LABELS})?)\s+(\S+)(?:\s+-?\d+)?$`);
 const LABEL = /([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/g;
 
-/** Undefined if the line is not a series and a number. */
+/** Returns undefined unless the line is a series followed by a value. */
 export function sampleIn(line: string): NamedSample | undefined {
   const [, series = '', name = '', labels = '', number = ''] = LINE.exec(line) ?? [];
   const value = toNumber(number);
   return value === undefined ? undefined : { name, series, labels: labelsOf(labels), value };
 }
 
-/** For text as a program wrote it: other lines are ignored. What people have saved goes through `StrictReader`. */
+/** Parses unmodified /metrics output, ignoring invalid lines. Use `StrictReader` for user-supplied text. */
 export function parseMetrics(text: string): Metrics {
   return metricsOf(text.split('\n').flatMap((line) => sampleIn(line) ?? []));
 }
@@ -63,7 +63,7 @@ export function sumOf(metrics: Metrics, name: string): number | undefined {
   return metrics.get(name)?.reduce((sum, sample) => sum + sample.value, 0);
 }
 
-/** The samples that have one of these labels, by its value. */
+/** Groups the samples by the value of the first of these labels that they have. */
 export function byLabel(metrics: Metrics, ...labels: readonly string[]): Map<string, Metrics> {
   const parts = new Map<string, Map<string, Sample[]>>();
   for (const [name, samples] of metrics) {
@@ -86,14 +86,14 @@ export function bucketsOf(metrics: Metrics, name: string): Buckets | undefined {
     const le = toNumber(labels['le'] ?? '');
     if (le !== undefined) byBound.set(le, (byBound.get(le) ?? 0) + value);
   }
-  // People paste only some lines, and OpenShift's collection profile `minimal` keeps only the buckets.
+  // Users may paste only some lines, and OpenShift's `minimal` collection profile keeps only the buckets.
   const total = sumOf(metrics, `${name}_count`) ?? byBound.get(Infinity);
   if (total !== undefined && !byBound.has(Infinity)) byBound.set(Infinity, total);
   const bounds = [...byBound].map(([leS, count]) => ({ leS, count })).sort((a, b) => a.leS - b.leS);
   return { bounds, sumS: sumOf(metrics, `${name}_sum`) ?? 0, count: total ?? 0 };
 }
 
-/** What was counted between two readings of one process. A count that fell shows a restart: everything in `after` is then new. */
+/** The increase between two readings. A lower count means that the process restarted, so `after` is returned whole. */
 export function bucketsBetween(before: Buckets | undefined, after: Buckets): Buckets {
   if (before === undefined || after.count < before.count || after.sumS < before.sumS) return after;
   const earlier = new Map(before.bounds.map(({ leS, count }) => [leS, count]));

@@ -1,4 +1,4 @@
-/** Each backup with its verdict, its figures and the objects in it. */
+/** Describes each backup: verdict, figures and object counts. */
 import { formatCount } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
@@ -6,7 +6,7 @@ import type { ReportOptions } from '../options.ts';
 import { ifKnown } from './parts.ts';
 import { sum } from '../../results/stats/index.ts';
 
-/** Kinds of objects that are listed. The others are added up. */
+/** Number of resource types to list. The rest are summed in one row. */
 const LISTED_KINDS = 10;
 
 export function describeBackup(backup: ResultOf<'backup'>, { details }: ReportOptions = {}): Blocks {

@@ -1,4 +1,4 @@
-/** A local cluster that has started. */
+/** Describes a running local cluster. */
 import { shellWord } from '../../../common/base/shell.ts';
 import { answer, type Blocks, facts, line, paste } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';

@@ -1,4 +1,4 @@
-/** The disks of all members, or several StorageClasses: the answer, the ranking, the settings, the round trips, and each disk in full. */
+/** Describes a fleet probe of hosts or StorageClasses: verdict, ranking, settings, peer RTTs and per-disk results. */
 import { judgedLatency } from '../../judge/disk/stored.ts';
 import type { Fleet, FleetHost } from '../../results/fleet.ts';
 import { liveEtcdTexts } from '../../results/run/describe.ts';
@@ -43,7 +43,7 @@ export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Bl
   return [
     answer({
       subject: storageClasses ? classCount : `Disks of ${countOf(hosts.length, 'host')}`,
-      // A cross above a class to use would say that there is none.
+      // A failure mark next to a recommended class would suggest that no class passed.
       verdict: storageClasses?.recommended && fleet.verdict !== 'pass' ? undefined : fleet.verdict,
       text: storageClasses ? classesHeadline(fleet, storageClasses.requestedBytes) : fleetHeadline(fleet),
       second: fleet.failedLinks && {
@@ -75,7 +75,6 @@ export function describeFleet(fleet: Fleet, { details }: ReportOptions = {}): Bl
   ];
 }
 
-/** The answer to “Which class should etcd use?” */
 function classesHeadline({ hosts, accepted }: Fleet, requestedBytes: number): string {
   if (!hosts.some(hasProbe)) return 'No StorageClass was measured.';
   const namesOf = (wanted: Verdict): string[] =>
@@ -92,7 +91,6 @@ function classesHeadline({ hosts, accepted }: Fleet, requestedBytes: number): st
   );
 }
 
-/** The answer to “Are the disks good enough for etcd?” */
 function fleetHeadline({ hosts, verdict, accepted }: Fleet): string {
   const measured = hosts.filter(hasProbe);
   if (measured.length === 0) return 'No disk was measured.';
@@ -114,12 +112,12 @@ function hasProbe(host: FleetHost): host is FleetHost & { readonly probe: Probe 
   return host.probe !== undefined;
 }
 
-/** A probe ends when it is sure, so another duration is not another load. */
+/** Ignores the duration, because each probe stops as soon as its verdict is certain. */
 function isSameLoad(measured: readonly { readonly probe: Probe }[]): boolean {
   return new Set(measured.map(({ probe }) => testedText({ ...probe, durationS: 1 }))).size <= 1;
 }
 
-/** What the ranking does not show: a host's own load, and an etcd that runs there. */
+/** Lists conditions that the ranking does not show: a host-specific workload, or a running etcd. */
 function conditions(hosts: readonly FleetHost[]): Blocks {
   const measured = hosts.filter(hasProbe);
   const isSame = isSameLoad(measured);
@@ -141,7 +139,7 @@ function fleetTable({ hosts, writeWaits, storageClasses }: Fleet): DataTable {
   };
 }
 
-/** One row for each host or class, the best first. */
+/** One row per host or StorageClass, best first. */
 function ranking(
   hosts: readonly FleetHost[],
   title: string,
@@ -162,7 +160,7 @@ function diskText({ volume: { device, filesystem, class: type } }: Probe): strin
   return [device, filesystem, type].filter((part) => part !== null).join(', ');
 }
 
-/** What needs attention, the most important first. */
+/** Lists errors and warnings, most important first. */
 function fleetReasons({ hosts, failedLinks = [], sharedStorage, writeWaits }: Fleet): Item[] {
   const reasons: Item[] = [];
   const warn = (text: string): void => void reasons.push({ mark: 'warning', text });
@@ -194,7 +192,7 @@ function fleetReasons({ hosts, failedLinks = [], sharedStorage, writeWaits }: Fl
   return reasons;
 }
 
-/** Mean round trips: one row for each host, one column for each other host. */
+/** A matrix of mean RTTs between hosts. */
 function roundTripTable({ hosts, rttMs }: Fleet): DataTable | undefined {
   if (rttMs.length === 0) return undefined;
   const names = hosts.map(({ host }) => host).sort();

@@ -1,4 +1,4 @@
-/** The list of runbooks, and one of them. On a terminal, a runbook is a script and nothing else. */
+/** Describes the runbook list or a single runbook. On a terminal, a runbook is printed as a plain script. */
 import { countOf } from '../../results/run/index.ts';
 import { runbookText } from '../../results/runbook.ts';
 import { answer, type Blocks, detail, facts, line, paste } from '../blocks.ts';
