@@ -1,4 +1,4 @@
-/** The public API, which docs/api.md describes. What is exported here must work in every later release. */
+/** The public API, documented in docs/api.md. Every export must keep working in later releases. */
 /// <reference types="node" preserve="true" />
 import { worstProbe } from './assemble/probe.ts';
 import type { Diagnosis } from './results/diagnosis/schema.ts';
@@ -52,7 +52,7 @@ export type GateResult = ResultOf<'gate'>;
 export type PlanResult = ResultOf<'plan'>;
 export type DiagnoseResult = Diagnosis;
 
-/** Tests whether the disk under a directory is fast enough for the WAL of etcd. */
+/** Tests whether the disk that holds a directory is fast enough for etcd. */
 export function probe(options: ProbeOptions = {}): Promise<ProbeResult> {
   const path = { ...PROBE_OPTIONS.path, isList: false, help: 'One directory; call probe once for each disk' };
   return callTask('probe', { ...PROBE_OPTIONS, path }, options, async (args, context) =>
@@ -60,7 +60,7 @@ export function probe(options: ProbeOptions = {}): Promise<ProbeResult> {
   );
 }
 
-/** Drives one workload profile against a cluster that it starts, or against `endpoints`. */
+/** Runs one workload against a temporary cluster, or against `endpoints`. */
 export function run(options: RunOptions | Omit<RunOptions, 'profile'>): Promise<RunResult> {
   return callTask('run', RUN_OPTIONS, options, async (args, context) => {
     const { output } = options;
@@ -71,7 +71,7 @@ export function run(options: RunOptions | Omit<RunOptions, 'profile'>): Promise<
   });
 }
 
-/** Probes a disk, and drives Kubernetes load against an etcd on it. */
+/** Probes a disk, then benchmarks etcd on it with Kubernetes workloads. */
 export function assess(options: AssessOptions = {}): Promise<AssessResult> {
   return callTask('assess', ASSESS_OPTIONS, options, async (args, context) => {
     const { output } = options;
@@ -82,24 +82,24 @@ export function assess(options: AssessOptions = {}): Promise<AssessResult> {
   });
 }
 
-/** Decides whether a candidate is worse than a baseline, measured alternately on this machine. */
+/** Checks a candidate for regressions against a baseline, using paired runs on this host. */
 export function gate(options: GateOptions): Promise<GateResult> {
   return callTask('gate', GATE_OPTIONS, options, async (args, context) =>
     answered(await gateTask({ ...args, output: options.output }, context)),
   );
 }
 
-/** Computes the database, memory and disk that etcd needs for a cluster. */
+/** Estimates the database size, memory and disk that etcd needs for a Kubernetes cluster. */
 export function plan(options: PlanOptions): Promise<PlanResult> {
   return callTask('plan', PLAN_OPTIONS, options, planTask).then(answered);
 }
 
-/** Finds out why a running etcd is slow or changes its leader. Only reads. */
+/** Finds the cause of slow requests or leader elections in a running etcd. Read-only. */
 export function diagnose(options: DiagnoseOptions = {}): Promise<DiagnoseResult> {
   return callTask('diagnose', DIAGNOSE_OPTIONS, options, diagnoseTask).then(answered);
 }
 
-/** The report about a result, or about several probes or runs side by side. A plan also gives its settings in the form of a distribution. */
+/** Renders a result, or a comparison of several probes or runs. For a plan, `format` can also select a configuration snippet. */
 export async function render(
   result: Result | readonly Result[],
   format: Format | SettingFormat | 'junit',
@@ -114,7 +114,7 @@ export async function render(
   return planSettingsText(one, settings);
 }
 
-/** Starts bundled members on this machine. They run until `stop` is called or the signal aborts. */
+/** Starts a local cluster of the bundled server. The cluster runs until `stop` is called or the signal aborts. */
 export function startCluster(options: ClusterOptions = {}): Promise<LocalCluster> {
   return callTask('cluster', LOCAL_CLUSTER_OPTIONS, options, async (args, context) => {
     const cluster = await clusterTask(args, context);

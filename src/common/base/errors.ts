@@ -1,11 +1,11 @@
-/** The errors of this project. A message says in one line what is wrong, where, and what to do instead. */
+/** Error types and helpers. A message says in one line what is wrong, where, and what to do instead. */
 
 /** The user's input is wrong, for example a flag or a profile. Exit code 2. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** A mistake in the data of a user's file. `path` leads to its place. */
+/** A validation error in a user's file. `path` locates the invalid value. */
 export class MistakeError extends UsageError {
   readonly #path: readonly PropertyKey[];
 
@@ -19,17 +19,17 @@ export class MistakeError extends UsageError {
   }
 }
 
-/** The input is right but the operation failed, for example because the disk is full. Exit code 1. */
+/** The input is valid but the operation failed, for example because the disk is full. Exit code 1. */
 export class OperationError extends Error {
   override readonly name = 'OperationError';
 }
 
-/** An invariant does not hold: this program has a bug, or the machine's memory is faulty. */
+/** An invariant was violated: the program has a bug, or the host's memory is faulty. */
 export class AssertionError extends Error {
   override readonly name = 'AssertionError';
 }
 
-/** Checks an invariant. Also in production, because a stopped server is better than one that returns wrong data. */
+/** Checks an invariant, in production too: a stopped server is better than one that returns wrong data. */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }
@@ -57,13 +57,13 @@ export function errorCode(error: unknown): string | undefined {
   return typeof error.code === 'string' ? error.code : undefined;
 }
 
-/** The known word that a mistyped one was meant to be; undefined if none is close. */
+/** The closest known word to a mistyped one, for "did you mean" hints. Undefined if none is close. */
 export function nearest(typed: string, known: readonly string[]): string | undefined {
   const [best] = known.map((word) => ({ word, edits: editDistance(typed, word) })).sort((a, b) => a.edits - b.edits);
   return best !== undefined && best.edits <= Math.max(1, typed.length / 3) ? best.word : undefined;
 }
 
-/** Letters to add, drop, replace or swap with their neighbour to turn `a` into `b`. */
+/** The number of insertions, deletions, substitutions and adjacent swaps that turn `a` into `b`. */
 function editDistance(a: string, b: string): number {
   const rows = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) {

@@ -1,17 +1,17 @@
-/** Quantities as people type them in flags and files: `10 ms`, `1m30s`, `8Gi`, `20k`, `20,000`, `6/min`, `2,5 %`. */
+/** Parses quantities in flags and files: `10 ms`, `1m30s`, `8Gi`, `20k`, `20,000`, `6/min`, `2,5 %`. */
 import { UsageError } from './errors.ts';
 
 /** What a quantity measures. */
 export interface Dimension {
-  /** The value of one of this unit; undefined if it is unknown. `unit` is in lower case, and empty for a bare number. */
+  /** The unit's conversion factor, or undefined for an unknown unit. `unit` is in lower case, and empty for a bare number. */
   readonly factorOf: (unit: string) => number | undefined;
-  /** Whether the smallest unit has no fractions, so that `20.000` of it may well mean twenty thousand. */
+  /** True if the base unit cannot be fractional, so that `20.000` may mean twenty thousand. */
   readonly isWhole?: boolean;
-  /** A unit that has two meanings, and how each of them is written. */
+  /** A unit with two interpretations, and a function that spells out both for the error message. */
   readonly ambiguous?: { readonly unit: string; readonly readings: (amount: number) => string };
 }
 
-/** Each key holds the spellings of one unit. */
+/** Builds a factor lookup. Each key lists the spellings of one unit, separated by spaces. */
 function units(factors: Readonly<Record<string, number>>): Dimension['factorOf'] {
   const bySpelling = new Map(
     Object.entries(factors).flatMap(([spellings, factor]) => spellings.split(' ').map((one) => [one, factor] as const)),
@@ -70,15 +70,15 @@ function perSecond(of: Dimension): Dimension {
   };
 }
 
-/** Digits with their separators and an exponent, and then the unit. */
+/** Matches one number and its unit. The groups are the digits with separators, the exponent and the unit. */
 const PART = /([.,]?\d(?:[.,_'’ ]?\d)*\.?)(e[+-]?\d+)?(\D*)/giy;
 
 /**
- * The value in the unit that the dimension's name has; undefined if the text is no such quantity, or a negative one. Throws
- * UsageError, which begins with `where`, if the text has two readings.
+ * Parses a quantity into the dimension's base unit. Returns undefined if the text is invalid or negative. Throws a
+ * UsageError prefixed with `where` if the text is ambiguous.
  */
 export function parseQuantity(text: string, dimension: Dimension, where?: string): number | undefined {
-  // Text that was copied from a page has other spaces, and another µ.
+  // Text copied from a web page can contain Unicode spaces and a different µ.
   const plain = text.normalize('NFKC').trim().replace(/^\+/, '');
   if (dimension.factorOf('') === 1 && /^0(x[\da-f]+|o[0-7]+|b[01]+)$/i.test(plain)) return Number(plain);
   const parts = [...plain.matchAll(PART)];
@@ -99,22 +99,22 @@ export function parseQuantity(text: string, dimension: Dimension, where?: string
   return Number.isFinite(sum) ? sum : undefined;
 }
 
-/** As `parseQuantity`, where a bare number has a known unit. The result is in that unit: `80` and `0.08s` are 80 `ms`. */
+/** Like `parseQuantity`, but `unit` is both the default and the result unit: for `ms`, `80` and `0.08s` both give 80. */
 export function parseInUnit(text: string, dimension: Dimension, unit: string, where?: string): number | undefined {
   const factor = dimension.factorOf(unit.toLowerCase()) ?? 1;
   const value = parseQuantity(text, dimension, where);
   if (value !== undefined) return withoutNoise(value / factor);
-  // Whoever writes 20M for a number of MiB does not mean millions of them.
+  // For a value in MiB, `20M` does not mean 20 million MiB.
   if (factor !== 1 && /[km]\s*$/i.test(text)) return undefined;
   return parseQuantity(text, dimension.isWhole === true && factor === 1 ? COUNT : NUMBER, where);
 }
 
-/** Whether a number has one point or comma that may just as well separate thousands: `20.000`, `1,500`. */
+/** True if the number's single point or comma could be a thousands separator: `20.000`, `1,500`. */
 export function mayBeThousands(digits: string): boolean {
   return /^[1-9]\d{0,2}[.,]\d{3}$/.test(digits);
 }
 
-/** The numbers that the digits can mean, in JavaScript's notation. */
+/** Every possible interpretation of the digits, in JavaScript notation. */
 function readingsOf(digits: string, isWhole: boolean): string[] {
   const decimal = digits.replace(',', '.');
   if (mayBeThousands(digits)) {
@@ -128,23 +128,23 @@ function readingsOf(digits: string, isWhole: boolean): string[] {
   return whole === undefined ? [] : [`${whole.replace(/\D/g, '')}.${fraction}`];
 }
 
-/** 1.1 × 1000 is 1100.0000000000002 in floating point. A value that really has many digits stays as it is. */
+/** Removes floating-point noise, as in 1.1 × 1000 = 1100.0000000000002. A value that really has many digits is unchanged. */
 function withoutNoise(value: number): number {
   const short = Number(value.toPrecision(12));
   return Math.abs(short - value) <= value * 2 * Number.EPSILON ? short : value;
 }
 
-/** The entries between commas. A comma inside the number of an entry, as in `nodes=5,000,pods=9`, separates none. */
+/** Splits at commas, except those inside an entry's number, as in `nodes=5,000,pods=9`. */
 export function splitList(text: string): string[] {
   return text.split(/(?<![:=] ?\d[\d,]*),|,(?!\d)/).map((entry) => entry.trim());
 }
 
-/** Addresses between commas, semicolons or white space. The path of a unix socket may contain spaces. */
+/** Splits addresses at commas, semicolons or whitespace. Unix socket paths may contain spaces. */
 export function splitAddresses(text: string): string[] {
   const addresses = text
     .split(/,|\s(?=\w+:\/\/)/)
     .flatMap((part) => (/^\s*unixs?:\/\//.test(part) ? [part.trim()] : part.split(/[\s;]/)))
     .filter((address) => address !== '');
-  // An empty list could be taken for the default address.
+  // Never return an empty list, which callers would treat as the default address.
   return addresses.length === 0 ? [text] : addresses;
 }

@@ -1,13 +1,13 @@
-/** Reads a command line with yargs, from the tables in which the options are declared. */
+/** Parses a command line with yargs, driven by the option tables. */
 import yargs, { type Argv } from 'yargs';
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { isPositional, type Option, type OptionTable, type Values } from '../tasks/options.ts';
 
-/** Flags of earlier releases. The help does not show them. */
+/** Flag names from earlier releases. They still work, but are hidden from the help. */
 const RENAMED: Readonly<Record<string, string>> = { '--workers': '--generators' };
 const ADDRESS = /^(?!-)(https?:\/\/)?[^/\s]+:\d+\/?,?$/;
 
-/** A yargs that never prints or exits, and leaves each value as the text that was typed. */
+/** A yargs instance that never prints or exits, and keeps all values as strings. */
 export function newYargs(): Argv {
   return yargs().scriptName('etcdmark').locale('en').help(false).version(false).exitProcess(false).parserConfiguration({
     'dot-notation': false,
@@ -17,7 +17,7 @@ export function newYargs(): Argv {
   });
 }
 
-/** Reads what was typed for the options of this table. Throws UsageError for the first wrong value. */
+/** Converts the raw strings to the table's option values. Throws UsageError for the first invalid value. */
 export function valuesOf<Table extends OptionTable>(
   table: Table,
   texts: ReadonlyMap<Option, readonly string[]>,
@@ -26,7 +26,10 @@ export function valuesOf<Table extends OptionTable>(
   return Object.fromEntries(values) as Values<Table>;
 }
 
-/** What was typed for each flag and each positional argument. `command` is for errors. Throws UsageError for the first mistake. */
+/**
+ * The raw strings for each flag and positional argument. `command` is used in errors. Throws UsageError for the first
+ * mistake.
+ */
 export function typedTexts(table: OptionTable, argv: readonly string[], command: string): Map<Option, string[]> {
   const { texts, positionals } = parseWords(table, argv, command);
   for (const [one, typed] of texts) {
@@ -38,7 +41,7 @@ export function typedTexts(table: OptionTable, argv: readonly string[], command:
     }
   }
   if (positionals.length > 0) {
-    // The word may be the password, so it is not repeated.
+    // The argument may be part of a password, so do not echo it.
     const [secret] = [...texts].find(([one, typed]) => one.isSecret === true && typed.length > 0) ?? [];
     if (secret !== undefined) {
       throw new UsageError(
@@ -50,13 +53,16 @@ export function typedTexts(table: OptionTable, argv: readonly string[], command:
   return texts;
 }
 
-/** What was typed for each flag. The other words stay a list, because yargs' named positionals lose `-` and what follows `--`. */
+/**
+ * The raw strings for each flag. Positionals are returned as a list, because yargs' named positionals drop `-` and
+ * anything after `--`.
+ */
 export function parseWords(
   table: OptionTable,
   argv: readonly string[],
   command: string,
 ): { texts: Map<Option, string[]>; positionals: string[] } {
-  // An argument can also be given as a flag with its name in the table: `probe --path .`.
+  // A positional argument can also be passed as a flag, using its key in the table: `probe --path .`.
   const flags = new Map(Object.entries(table).map(([name, one]) => [isPositional(one) ? `--${name}` : one.flag, one]));
   const parser = newYargs()
     .strictOptions()
@@ -78,8 +84,8 @@ export function parseWords(
 }
 
 /**
- * Guards against what yargs would misread: `--no-user`, `--user --dry-run`, and `--dry-run=1`, which it takes for false. The
- * last two would send real load.
+ * Rejects or rewrites input that yargs would misparse: `--no-user`, `--user --dry-run`, and `--dry-run=1`, which it
+ * reads as false. The last two would send real load.
  */
 function guarded(argv: readonly string[], flags: ReadonlyMap<string, Option>, command: string): string[] {
   let valueAt = -1;
@@ -96,7 +102,7 @@ function guarded(argv: readonly string[], flags: ReadonlyMap<string, Option>, co
   });
 }
 
-/** Makes one value of `--endpoints a:2379 b:2379`. */
+/** Joins `--endpoints a:2379 b:2379` into a single value. */
 function withEndpointsJoined(argv: readonly string[]): string[] {
   const words: string[] = [];
   for (const word of argv) {
@@ -106,7 +112,7 @@ function withEndpointsJoined(argv: readonly string[]): string[] {
   return words;
 }
 
-/** The parts of `--no-dryRun=1`, with the flag as the help spells it. */
+/** Splits an argument such as `--no-dryRun=1`, and normalizes the flag to its spelling in the help. */
 export function splitFlag(word: string): { flag: string; isNegated: boolean; value: string | undefined } {
   const [typed = '', value] = word.split(/=(.*)/s);
   const dashed = typed.replace(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
@@ -115,7 +121,7 @@ export function splitFlag(word: string): { flag: string; isNegated: boolean; val
 }
 
 function unknownFlag(word: string, flags: ReadonlyMap<string, Option>, command: string): UsageError {
-  // What follows the name may be a password.
+  // Anything after the flag name may be a password.
   const typed = word.split(/[=:\s]/)[0]!;
   if (/^--(zones?|regions?)$/.test(typed) && flags.has('--peer-rtt-ms')) {
     return new UsageError(`unknown flag ${typed}: set the peer RTT instead, for example --peer-rtt-ms 2`);

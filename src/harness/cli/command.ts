@@ -1,4 +1,4 @@
-/** What a command is, and what it gets besides the values of its options. */
+/** The command interface, and the context in which commands run. */
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { backgroundTimers, realClock } from '../../common/platform/clock.ts';
@@ -18,19 +18,22 @@ import { prepareOutputs, withForce } from './outputs.ts';
 import { SETTINGS_FILE } from './settings.ts';
 import { foreignTexts, unusedTexts } from './unused.ts';
 
-/** One command of `etcdmark`. Make it with `defineCommand` and list it in summaries.ts and load-command.ts. */
+/** An `etcdmark` command. Create it with `defineCommand`, and register it in summaries.ts, load-command.ts and help.ts. */
 export interface Command {
   readonly name: string;
-  /** One line, for `etcdmark --help`. */
+  /** The one-line description in `etcdmark --help`. */
   readonly summary: string;
-  /** Without the program's name: `run event-flood --members 1`. */
+  /** Example command lines without the program name (`run event-flood --members 1`), each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
   readonly options: OptionTable;
   /** The flags that `--help` lists first. */
   readonly common?: readonly string[];
-  /** Make a command that has them with `defineGroup`. */
+  /** Set by `defineGroup`. */
   readonly subcommands?: readonly Command[];
-  /** `argv` is what follows the command's name. `tolerated`: the options of its group. Resolves to the exit code. */
+  /**
+   * Resolves to the exit code. `argv` excludes the command name. `tolerated` holds the options of sibling subcommands,
+   * which only cause a warning.
+   */
   readonly run: (
     argv: readonly string[],
     context: CliContext & Pick<TaskContext, 'presetFlags'>,
@@ -38,7 +41,7 @@ export interface Command {
   ) => Promise<number>;
 }
 
-/** Each write clears the bar of progress first. */
+/** An output stream that clears the progress bar before each write. */
 interface Output {
   readonly write: (text: string) => void;
   readonly isTTY: boolean;
@@ -47,15 +50,15 @@ interface Output {
 export interface CommandContext extends Omit<CliContext, 'stdout' | 'stderr'>, TaskContext {
   readonly stdout: Output;
   readonly stderr: Output;
-  /** Writes to stderr with --verbose, else nothing. */
+  /** Logs to stderr with --verbose, and is silent otherwise. */
   readonly log: Logger;
-  /** On stderr. It is cleared when the command ends. */
+  /** The progress display on stderr, cleared when the command ends. */
   readonly progress: Progress;
   /** How to render text for stdout. */
   readonly textOptions: TextOptions;
   /** Writes the file of an option that is declared with `writes('file', ...)`. */
   readonly save: (flag: string, path: string, text: string) => Promise<void>;
-  /** Writes one of several outputs. If that fails, the command continues with the others, and then ends with the error. */
+  /** Runs one output step. A failure is deferred until the command ends, so that the other outputs are still written. */
   readonly tryOutput: (write: () => Promise<unknown>) => Promise<void>;
 }
 
@@ -79,7 +82,7 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
       const foreign = new Map([...typed].filter(([one]) => others.includes(one)));
       const inputs = [{ path: SETTINGS_FILE }, ...inputsOf(texts, context.env)];
       await prepareOutputs(options, args, inputs);
-      // Some inputs show only when they are read, such as the key that a kubeconfig names.
+      // Some inputs are discovered only when they are read, such as a key file referenced by a kubeconfig.
       const onRead = (path: unknown): void => void inputs.push({ path: String(path) });
       userFileReads.subscribe(onRead);
       const outputErrors: unknown[] = [];
@@ -107,7 +110,7 @@ export function defineCommand<Table extends OptionTable>(definition: Definition<
   };
 }
 
-/** Columns of text on stdout if it is not a terminal. */
+/** The text width when stdout is not a terminal. */
 const DEFAULT_WIDTH = 100;
 
 function contextOf(
@@ -145,7 +148,7 @@ function contextOf(
     log,
     progress,
     stdout: outputTo(stdout),
-    // Messages quote paths and other text from outside.
+    // Messages quote paths and other untrusted text, which may contain control characters.
     stderr: outputTo(stderr, (text) => text.split('\n').map(printable).join('\n')),
     save: async (flag, path, text) => {
       assertNoInput(flag, path, inputs);
@@ -166,7 +169,7 @@ export function jsonText(document: unknown): string {
   return `${JSON.stringify(document, null, 2)}\n`;
 }
 
-/** `isInterrupted`: by Ctrl-C or SIGTERM. */
+/** The exit code for a verdict. An interruption by Ctrl-C or SIGTERM takes precedence. */
 export function exitCodeOf(verdict: Verdict, isInterrupted: boolean): number {
   if (isInterrupted) return EXIT.interrupted;
   return { pass: EXIT.done, fail: EXIT.measuredFail, inconclusive: EXIT.inconclusive }[verdict];

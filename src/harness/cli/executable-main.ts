@@ -1,4 +1,7 @@
-/** The program in one executable file: the commands that start no members. deploy/build/executable.mjs builds it. */
+/**
+ * Entry point of the single executable, which has only the commands that work without the bundled server. Built by
+ * deploy/build/executable.mjs.
+ */
 import { LOAD_PROCESS } from '../runner/index.ts';
 import { COMMAND_LOADERS } from './load-command.ts';
 import { runAsProcess } from './own-process.ts';

@@ -1,4 +1,4 @@
-/** The options of every command. */
+/** Options that every command accepts. */
 import { grouped, toggle } from '../tasks/options.ts';
 
 export const GLOBAL_OPTIONS = grouped('Global options', {

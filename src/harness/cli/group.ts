@@ -5,17 +5,18 @@ import type { Command } from './command.ts';
 import { GLOBAL_OPTIONS } from './global-options.ts';
 
 interface Group extends Pick<Command, 'name' | 'summary' | 'examples'> {
-  /** One positional argument, which chooses the subcommand. */
+  /** The single positional argument that selects the subcommand. */
   readonly argument: Readonly<Record<string, Option<string | undefined>>>;
-  /** Each has its whole name: `fleet probe`. */
+  /** The subcommands, under their full names, such as `fleet probe`. */
   readonly subcommands: readonly Command[];
-  /** Runs if the argument is left out, and is not required. */
+  /** The command to run if the argument is optional and omitted. */
   readonly bare?: Command;
 }
 
 /**
- * Releases had one table for all subcommands. So the settings are read for the group, options may stand before the subcommand, and
- * an option of another subcommand is named as unused, and not refused.
+ * Defines a command with subcommands. Earlier releases had one option table for all subcommands. For compatibility,
+ * settings are read per group, options may precede the subcommand, and a sibling's option causes a warning rather than
+ * an error.
  */
 export function defineGroup({ argument, bare, ...group }: Group): Command {
   const chooser = Object.values(argument)[0]!;
@@ -34,12 +35,15 @@ export function defineGroup({ argument, bare, ...group }: Group): Command {
   return command;
 }
 
-/** `probe` of `fleet probe`. */
+/** The last word of a command's name: `probe` for `fleet probe`. */
 export function wordOf({ name }: Command): string {
   return name.split(' ').at(-1)!;
 }
 
-/** The subcommand that the words name, or else the command. The words may be unfinished or wrong, as for help and completion. */
+/**
+ * The subcommand named in `words`, or else the command itself. Tolerates incomplete or invalid input, for help and
+ * completion.
+ */
 export function meantBy(command: Command, words: readonly string[]): Command {
   const valued = Object.values(command.options).filter((one) => one.placeholder !== undefined && !isPositional(one));
   const isValue = (i: number): boolean => {

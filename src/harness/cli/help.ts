@@ -1,4 +1,4 @@
-/** The text of `etcdmark --help` and `etcdmark COMMAND --help`, laid out by yargs. */
+/** The text of `etcdmark --help` and `etcdmark COMMAND --help`. yargs lays out the latter. */
 import type { Argv } from 'yargs';
 import { isPositional, oneOfText, type Option, type OptionTable } from '../tasks/options.ts';
 import { newYargs, usage } from './command-line.ts';
@@ -8,7 +8,7 @@ import { wordOf } from './group.ts';
 import { type CommandName, SUMMARIES } from './summaries.ts';
 
 const WIDTH = 100;
-/** Longer choices stand in the description. */
+/** A longer list of choices moves into the option's description. */
 const MOST_PLACEHOLDER_COLUMNS = 24;
 const PURPOSE = 'etcdmark is a benchmark and disk-qualification harness for etcd.';
 
@@ -64,7 +64,7 @@ export async function commandHelp(command: Command): Promise<string> {
   const shown = commonFirst(offeredIn(options), common);
   const layout = subcommands ? groupHelp(command, subcommands) : helpOf(usage(name, options), `${summary}.`, shown);
   const help = await layout.getHelp();
-  // yargs would break an example into lines, which cannot be pasted.
+  // Append the examples ourselves: yargs would wrap them, and a wrapped command cannot be pasted.
   return `${help}\n\nExamples:\n${examples.map(([line, what]) => `  # ${what}\n  etcdmark ${line}`).join('\n\n')}`;
 }
 
@@ -78,7 +78,7 @@ export function offeredIn(options: OptionTable): Option[] {
   return Object.values(options).filter(({ isHidden }) => isHidden !== true);
 }
 
-/** The common options in their order, then the groups, then the rest. */
+/** Orders the options: common ones first, then grouped ones, then the rest. */
 function commonFirst(options: readonly Option[], common: readonly string[] | undefined): readonly Option[] {
   if (common === undefined) return options;
   const first = common.flatMap((flag) => options.filter((one) => one.flag === flag));
@@ -90,7 +90,7 @@ function commonFirst(options: readonly Option[], common: readonly string[] | und
   ];
 }
 
-/** The flag that changes something: `--no-color` instead of `--color`. */
+/** The form of the flag that overrides the default: `--no-color` instead of `--color`. */
 export function shownFlag({ flag, isOnByDefault }: Option): string {
   return isOnByDefault === true ? flag.replace('--', '--no-') : flag;
 }
@@ -103,7 +103,7 @@ function helpOf(call: string, summary: string, options: readonly Option[]): Argv
     const isLong = !isPositional(one) && placeholder.length > MOST_PLACEHOLDER_COLUMNS;
     const text = isLong ? `${one.help}: ${oneOfText(placeholder.split('|'))}` : one.help;
     const describe = one.defaultText === undefined ? text : `${text} (default: ${one.defaultText})`;
-    // yargs has no place for a placeholder, so it becomes part of the name.
+    // yargs does not support value placeholders, so append the placeholder to the name.
     const name = isPositional(one) ? one.flag : `${shownFlag(one).slice(2)} ${isLong ? 'VALUE' : placeholder}`.trim();
     help.option(name, { describe, group: isPositional(one) ? 'Arguments:' : `${one.group ?? 'Options'}:` });
   }

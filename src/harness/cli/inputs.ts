@@ -1,4 +1,4 @@
-/** The files that a command reads, so that no output replaces one of them. */
+/** Tracks the files that a command reads, so that no output overwrites them. */
 import { readdirSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
@@ -8,13 +8,13 @@ import type { Option } from '../tasks/options.ts';
 
 export interface Input {
   readonly path: string;
-  /** If it is a folder: the names of the files in it that are read. */
+  /** If `path` is a directory, matches the files in it that are read. */
   readonly names?: RegExp;
 }
 
-/** An option declares an input by its placeholder. */
+/** Placeholders that mark an option as an input file. */
 const FILES = /\b(FILE|PROFILE|MODEL|BINARY|KUBECONFIG|SIDE)\b/;
-/** The pages beside a stored result are not read, and may be rendered again. */
+/** Placeholders that mark a stored result. Only its JSON files are inputs, so its reports can be regenerated. */
 const RESULTS = /\b(RUN|FOLDER)\b/;
 const VARIABLES = ['ETCDCTL_CACERT', 'ETCDCTL_CERT', 'ETCDCTL_KEY', 'KUBECONFIG'];
 
@@ -24,14 +24,17 @@ export function inputsOf(typed: ReadonlyMap<Option, readonly string[]>, env: Cli
     if (writes !== undefined || !FILES.test(placeholder)) return [];
     return texts.flatMap((text) => [
       { path: text === '-' ? '/dev/stdin' : text, ...(placeholder === 'FILE' && { names: /./ }) },
-      // As in `gp3,disk.json`, or `./etcd cacert=ca.crt`.
+      // Paths can be embedded in a value, as in `gp3,disk.json` or `./etcd cacert=ca.crt`.
       ...(/,|SIDE/.test(placeholder) ? text.split(/[\s,=]/).map((path) => ({ path })) : []),
     ]);
   });
   return [...ofOptions, ...VARIABLES.flatMap((name) => env[name]?.split(delimiter) ?? []).map((path) => ({ path }))];
 }
 
-/** Compares inodes, so that no link and no other spelling hides an input. Throws UsageError. */
+/**
+ * Throws UsageError if `output` is one of the inputs. Compares inodes, to see through links and different spellings of
+ * a path.
+ */
 export function assertNoInput(flag: string, output: string, inputs: readonly Input[]): void {
   const target = attempt(() => statSync(output, { bigint: true }));
   if (target?.isFile() !== true) return;

@@ -1,9 +1,9 @@
-/** Loads the code of a command only when it is needed. All of it takes as long as most commands do. */
+/** Loads commands lazily, because loading all of them takes as long as running most of them. */
 import { UsageError } from '../../common/base/errors.ts';
 import type { Command } from './command.ts';
 import { type CommandName, SUMMARIES } from './summaries.ts';
 
-/** Only for `--help`: main.ts hands `serve` to the server, whose flags are etcd's. */
+/** A placeholder for `--help`. main.ts dispatches `serve` to the server, which parses etcd's flags. */
 const serveCommand: Command = {
   name: 'serve',
   summary: SUMMARIES.serve,

@@ -1,4 +1,4 @@
-/** Options that name something to write. `defineCommand` checks them before the command runs, and adds --force. */
+/** Options that name an output path. `defineCommand` checks them before the command runs, and adds --force. */
 import { realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
@@ -6,7 +6,10 @@ import { prepareAppending, prepareDirectory, prepareNewFile } from '../store/new
 import { toggle, type Option, type OptionTable, option, text } from '../tasks/options.ts';
 import { assertNoInput, type Input } from './inputs.ts';
 
-/** A `file` is written once, with `context.save`; `lines` are appended; a `directory` gets new files. */
+/**
+ * Marks an option as an output. A `file` is written once with `context.save`, `lines` are appended, and a `directory`
+ * receives new files.
+ */
 export function writes<T extends string | undefined>(
   what: NonNullable<Option['writes']>,
   option: Option<T>,

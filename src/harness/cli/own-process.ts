@@ -1,4 +1,4 @@
-/** Runs the command line as a process: what a closed terminal, a closed pipe and a full disk under stdout do to it. */
+/** Runs the command line as a process, and handles a closed terminal, a closed pipe and write errors on stdout. */
 import { spawn } from 'node:child_process';
 import { closeSync, constants, fstatSync, openSync, writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -11,23 +11,23 @@ import type { CommandLoaders } from './load-command.ts';
 import { runProgram } from './program.ts';
 import { hostTree, attempt } from '../host/tree.ts';
 
-/** Sets the exit code. Call it once, because it handles the signals. */
+/** Runs the program and sets the exit code. Call it only once, because it installs signal handlers. */
 export async function runAsProcess(commands?: CommandLoaders): Promise<void> {
   const { version } = JSON.parse(projectText('package.json')) as { version: string };
   const context = processContext(version);
   const hangUp = new AbortController();
-  // It never counts as a second Ctrl-C: both the kernel and the shell send it when a terminal closes.
+  // SIGHUP never counts as a second Ctrl-C, because both the kernel and the shell send it when a terminal closes.
   process.on('SIGHUP', () => {
     if (!isUnderNohup()) hangUp.abort('SIGHUP');
   });
   const terminals = [0, 1, 2].filter(isatty);
   if (hasTerminal()) killAfterSecondCtrlC();
-  // At its end Node restores the settings of a terminal, and aborts if that is gone.
+  // On exit, Node.js restores the terminal settings, and aborts if the terminal is gone.
   process.once('exit', () => terminals.filter((one) => !isatty(one)).forEach((one) => closeSync(one)));
   const signal = AbortSignal.any([context.signal, hangUp.signal]);
   const stdout = fstatSync(1).isFile() ? wholeWrites(1) : process.stdout;
   stdout.once('error', (error) => {
-    // Nobody reads any more. That ends only the printing.
+    // The reader has gone away. Stop printing, but let the command finish.
     if (errorCode(error) === 'EPIPE' || process.stdout.isTTY) return;
     process.stderr.write(`etcdmark: cannot write to stdout: ${reason(error)}\n`);
     process.once('exit', () => (process.exitCode = EXIT.couldNot));
@@ -35,7 +35,7 @@ export async function runAsProcess(commands?: CommandLoaders): Promise<void> {
   process.exitCode = await runProgram(context.argv, { ...context, stdout, signal }, commands);
 }
 
-/** Node's own stdout reports no error if a disk takes only the first part of a write. */
+/** A stream that fails on short writes to a file, which `process.stdout` silently ignores. */
 function wholeWrites(descriptor: number): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, done): void {
@@ -50,8 +50,8 @@ function wholeWrites(descriptor: number): Writable {
 }
 
 /**
- * Node undoes nohup's ignoring of SIGHUP when it starts. Two traces remain: bash and zsh put the command's path into `_`, and GNU
- * nohup replaces a terminal on stdin with a file that cannot be read.
+ * Detects nohup indirectly, because Node.js resets the SIGHUP disposition at startup. bash and zsh put the command's
+ * path in `_`, and GNU nohup replaces a terminal on stdin with a write-only file.
  */
 function isUnderNohup(): boolean {
   if (/(^|\/)nohup$/.test(process.env['_'] ?? '')) return true;
@@ -59,14 +59,17 @@ function isUnderNohup(): boolean {
   return (parseInt(flags, 8) & constants.O_WRONLY) !== 0;
 }
 
-/** Ctrl-C also reaches a program whose input and output are all redirected. */
+/** True if the process has a controlling terminal. Ctrl-C reaches it even if all standard streams are redirected. */
 function hasTerminal(): boolean {
   const descriptor = attempt(() => openSync('/dev/tty', 'r'));
   if (descriptor !== undefined) closeSync(descriptor);
   return descriptor !== undefined;
 }
 
-/** Each signal ends one `wait`. The reader, and with it the shell, ends when this process has ended and closed the pipe. */
+/**
+ * A shell script that kills its parent 2 s after a second SIGINT. Each signal interrupts one `wait`. When the parent
+ * exits, the pipe closes, which ends the reader and the shell.
+ */
 const WATCHDOG = `
 trap : INT
 exec 3<&0
@@ -75,10 +78,13 @@ wait $!; wait $!
 trap '' INT
 kill -0 $! && sleep 2 && kill -0 $! && kill -s KILL "$PPID"`;
 
-/** Signal handlers do not run while the main thread is busy or blocked. A terminal sends Ctrl-C to this shell too. */
+/**
+ * Starts the watchdog shell, which also receives Ctrl-C. Our own signal handlers cannot run while the main thread is
+ * busy or blocked.
+ */
 function killAfterSecondCtrlC(): void {
   const shell = spawn('/bin/sh', ['-c', WATCHDOG], { stdio: ['pipe', 'ignore', 'ignore'] });
-  // Without a shell, the handlers must do.
+  // Without a shell, rely on the signal handlers alone.
   shell.on('error', () => undefined).unref();
   (shell.stdin as Socket).unref();
 }

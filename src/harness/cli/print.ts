@@ -1,4 +1,4 @@
-/** How commands hand a result to the user. */
+/** Prints results and writes report files. */
 import { dirname, join, relative } from 'node:path';
 import { printable } from '../report/formats/characters.ts';
 import { answered, render, renderJUnit, type Format, type RenderOptions, type Result } from '../report/index.ts';
@@ -11,27 +11,33 @@ export const DETAILS_OPTION = toggle('--details', 'Print the full report instead
 
 export const REPORT_OPTION = outputFile('--report', 'Write an HTML report to a file');
 
-/** For commands that had no --report in a release. They must not take the file that a shared setting names for the others. */
+/**
+ * --report for commands that gained it in a later release. These ignore a shared setting, so that they do not write to
+ * a file meant for another command.
+ */
 export const OWN_REPORT_OPTION = { ...REPORT_OPTION, isUnshared: true };
 
-/** For every command that has a verdict. */
+/** Report options for commands that have a verdict. */
 export const CI_OPTIONS = {
   junit: outputFile('--junit', 'Write JUnit XML to a file'),
   markdown: outputFile('--markdown', 'Write a Markdown summary to a file, for a pull request or CI job'),
 };
 
-/** Releases had them only for `gate`, so a shared setting names the files of the gate. */
+/**
+ * `CI_OPTIONS` for commands other than `gate`. Earlier releases had them only for `gate`, so a shared setting still
+ * applies only to it.
+ */
 export const OWN_CI_OPTIONS = {
   junit: { ...CI_OPTIONS.junit, isUnshared: true },
   markdown: { ...CI_OPTIONS.markdown, isUnshared: true },
 };
 
-/** Without --details, a terminal gets the summary. */
+/** Selects the summary, or with --details the full report. */
 export function extentOf({ details }: { readonly details: boolean }): RenderOptions {
   return { details, summary: !details };
 }
 
-/** As text, or with --json as it is. */
+/** Prints the result as text, or as JSON with --json. */
 export async function print(
   result: Result,
   { json }: { readonly json: boolean },
@@ -41,7 +47,10 @@ export async function print(
   stdout.write(json ? jsonText(answered(result)) : await render(result, 'text', { ...textOptions, ...options }));
 }
 
-/** Writes the files of --junit, --markdown and --report. `directory` holds the runs of an assessment, to which the page links. */
+/**
+ * Writes the --junit, --markdown and --report files. `directory` contains an assessment's runs, which the HTML report
+ * links to.
+ */
 export async function saveReports(
   result: Result,
   { junit, markdown, report }: Readonly<Partial<Record<'junit' | 'markdown' | 'report', string | undefined>>>,
@@ -59,14 +68,14 @@ export async function saveReports(
   });
 }
 
-/** The addresses of the pages in the directory of an assessment, as seen from the file `page`. */
+/** Links to the per-run reports in an assessment's directory, relative to the file `page`. */
 export async function linksToRuns({ kind }: Result, directory: string | undefined, page: string): Promise<string[]> {
   const runs = kind === 'assessment' && directory !== undefined ? await runDirectoriesIn(directory) : [];
   const paths = runs.map((one) => relative(dirname(page), join(one, 'report.html')));
   return paths.map((path) => path.split('/').map(encodeURIComponent).join('/'));
 }
 
-/** In this format, to stdout or to the new file of --output. */
+/** Renders the result in `format`, and writes it to the --output file or to stdout. */
 export async function printOrSave(
   result: Result,
   { json, format, output }: { json: boolean; format: Format; output: string | undefined },
@@ -82,7 +91,7 @@ export async function printOrSave(
   });
 }
 
-/** Tells where an output is, unless stdout is JSON. */
+/** Prints the path of an output, unless stdout is reserved for JSON. */
 export function printPath(
   label: string,
   path: string,

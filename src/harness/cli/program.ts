@@ -1,4 +1,4 @@
-/** The command line: finds the command, and turns each way to end into an exit code. */
+/** The command-line entry point: dispatches to a command, and maps every outcome to an exit code. */
 import { existsSync } from 'node:fs';
 import { errorCode, errorMessage, nearest, OperationError, UsageError } from '../../common/base/errors.ts';
 import { INPUT_LIMITS } from '../../common/base/input-limits.ts';
@@ -21,7 +21,7 @@ export async function runProgram(
   context: CliContext & Pick<TaskContext, 'timeCpu' | 'warmUpS'>,
   commands: CommandLoaders = COMMAND_LOADERS,
 ): Promise<number> {
-  // What the variables and etcdmark.yaml add to the call.
+  // Arguments added by environment variables and etcdmark.yaml.
   const settings: string[] = [];
   try {
     return await dispatch(argv, context, commands, settings);
@@ -59,7 +59,7 @@ async function dispatch(
   return runWithSettings(command, rest, context, words);
 }
 
-/** Flags and their values may stand before the command: `--json true profiles`. -1 if there is no command. */
+/** The index of the command name, or -1. Flags and their values may precede it: `--json true profiles`. */
 function commandIndex(argv: readonly string[], commands: CommandLoaders): number {
   const names = ['help', 'version', ...Object.keys(commands)];
   const mayBeValue = (i: number): boolean => /^--[^=]+$/.test(argv[i - 1] ?? '');
@@ -67,13 +67,13 @@ function commandIndex(argv: readonly string[], commands: CommandLoaders): number
   return at === -1 ? argv.findIndex((word) => /^[a-z]+$/.test(word)) : at;
 }
 
-/** `etcdmark run help`, unless a file has this name. */
+/** True for `etcdmark run help`, unless a file named `help` exists. */
 function endsWithHelp({ name, options }: Command, argv: readonly string[]): boolean {
   if (!argv.includes('help') || argv.includes('--') || existsSync('help')) return false;
   return parseWords({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.at(-1) === 'help';
 }
 
-/** Adds the settings to `words`. */
+/** Runs the command with the settings applied, and appends their arguments to `words`. */
 async function runWithSettings(
   command: Command,
   argv: readonly string[],
@@ -107,7 +107,7 @@ async function runWithSettings(
   }
 }
 
-/** The flags of arguments that were typed, although a setting could give them. */
+/** The flag names of positional arguments that were given on the command line and therefore override a setting. */
 function typedArguments({ name, options }: Command, argv: readonly string[]): string[] {
   const flags = Object.values(options).flatMap(({ flag, isSettable }) => (isSettable ? `--${flag}` : []));
   const isTyped = flags.length > 0 && parseWords({ ...options, ...GLOBAL_OPTIONS }, argv, name).positionals.length > 0;

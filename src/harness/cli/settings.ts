@@ -1,6 +1,6 @@
 /**
- * Options from `etcdmark.yaml` in the current directory and from ETCDMARK_* variables. They become words of the command line, so
- * they are checked like typed ones, and the command line in a report contains them.
+ * Options from `etcdmark.yaml` in the current directory and from ETCDMARK_* variables. They are converted to
+ * command-line arguments, so they get the same validation and appear in a report's command line.
  */
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { mayBeThousands } from '../../common/base/units.ts';
@@ -13,10 +13,10 @@ export const SETTINGS_FILE = 'etcdmark.yaml';
 
 export interface Setting {
   readonly flag: string;
-  /** What a value from an earlier place replaces: `--duration`, or `--set jobs`. */
+  /** The key by which a higher-precedence source overrides this setting: `--duration`, or `--set jobs`. */
   readonly key: string;
   readonly source: string;
-  /** `--duration=30s`. */
+  /** The equivalent command-line argument, such as `--duration=30s`. */
   readonly word: string;
 }
 
@@ -27,17 +27,19 @@ interface SettingsInput {
   /** The text of `etcdmark.yaml`; undefined if there is none. */
   readonly fileText: string | undefined;
   readonly command: CommandOptions;
-  /** For names that belong to other commands. */
+  /** All commands, to recognize options that belong to another one. */
   readonly commands: readonly CommandOptions[];
-  /** The options of every command. */
   readonly globalOptions: OptionTable;
-  /** Gets each option of the command that the file names without a value. Earlier releases allowed that, so it is no error. */
+  /**
+   * Called for each of the command's options that has no value in the file. This is not an error, because earlier
+   * releases allowed it.
+   */
   readonly onEmpty?: (name: string) => void;
 }
 
 /**
- * The settings of one command. A variable comes before the command's part of the file, and that before the rest of the file. An
- * empty variable removes the value of the file. Throws UsageError for a name that no command has.
+ * Resolves a command's settings. The precedence is: variable, the command's section of the file, the top level of the
+ * file. An empty variable unsets the file's value. Throws UsageError for an option that no command has.
  */
 export function settingsOf(input: SettingsInput): readonly Setting[] {
   const { env, fileText, command, commands, globalOptions, onEmpty } = input;
@@ -82,7 +84,7 @@ export function settingsOf(input: SettingsInput): readonly Setting[] {
       const taken = settings.map(({ key }) => key);
       const own = texts.map((one) => ({ key: keyOf(flag, one), flag, source, word: `${flag}=${one}` }));
       settings.push(...own.filter(({ key }) => !taken.includes(key)));
-      // An empty list removes what a later place has.
+      // An empty list clears the values from lower-precedence sources.
       if (!BY_NAME.includes(flag) || texts.length === 0) break;
     }
     return settings;
@@ -92,7 +94,7 @@ export function settingsOf(input: SettingsInput): readonly Setting[] {
 function textsOf({ flag, isList, placeholder = '' }: Option, written: unknown): string[] {
   if (isRecord(written)) {
     const isPairs = isList === true && placeholder.includes('=');
-    // `report` is a command and an option of another one.
+    // A mapping can also be a command's section: `report` is both a command and an option.
     return isPairs ? Object.entries(written).map(([name, one]) => `${name}=${textOf(one, name)}`) : [];
   }
   const takesCommas = placeholder.endsWith(',...');
@@ -101,10 +103,10 @@ function textsOf({ flag, isList, placeholder = '' }: Option, written: unknown): 
   return takesCommas && isList !== true ? [texts.join(',')] : texts;
 }
 
-/** The lists of NAME=VALUE whose values are quantities. */
+/** NAME=VALUE options whose values are quantities. */
 const QUANTITY_LISTS = ['--set', '--limit', '--what-if'];
 
-/** YAML has notations for numbers that the command line lacks, such as `1e3` and `0x10`. Options that take text keep theirs. */
+/** Normalizes YAML number notations, such as `1e3` and `0x10`, to plain decimals. Values of text options are unchanged. */
 function withPlainNumber(option: Option, text: string): string {
   const start = QUANTITY_LISTS.includes(option.flag) ? text.indexOf('=') + 1 : 0;
   const digits = text.slice(start);
@@ -117,19 +119,19 @@ function takesNumber({ read }: Option, text: string): boolean {
   try {
     return typeof read([text]) === 'number';
   } catch {
-    // The command reports the wrong value, as it was written.
+    // The command reports the invalid value later, in its original spelling.
     return false;
   }
 }
 
-/** Each name of these lists is a setting of its own: `--set jobs=50` replaces `jobs`, and leaves the other parameters. */
+/** List options that are merged by name: `--set jobs=50` overrides `jobs`, and keeps the other parameters. */
 const BY_NAME = ['--set', '--label', '--rule-label', '--limit', '--object', '--etcd-flag', '--prometheus-header'];
 
 function keyOf(flag: string, value: string): string {
   return BY_NAME.includes(flag) ? `${flag} ${/[^=:\s]+/.exec(value)?.[0].toLowerCase()}` : flag;
 }
 
-/** The settings that the command line does not replace, and their `presetFlags`. */
+/** The settings that the command line does not override, and their `presetFlags`. */
 export function withoutTyped(
   all: readonly Setting[],
   argv: readonly string[],
@@ -145,7 +147,7 @@ function variableOf(name: string): string {
   return `ETCDMARK_${name.toUpperCase().replaceAll('-', '_')}`;
 }
 
-/** Other programs may have variables that begin alike, so only a probable typing mistake is refused. */
+/** Rejects only likely typos, because other programs may use variables with the same prefix. */
 function assertVariables(env: SettingsInput['env'], known: readonly string[]): void {
   const ofOptions = known.map((name) => name.slice('ETCDMARK_'.length));
   for (const name of Object.keys(env)) {

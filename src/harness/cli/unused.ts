@@ -1,11 +1,11 @@
-/** Typed options that a call has no use for. Releases took these calls, so the options are named, and not refused. */
+/** Warns about command-line options that have no effect. They are not errors, because earlier releases accepted them. */
 import { isPositional, type Option } from '../tasks/options.ts';
 import { CONNECTION_OPTIONS } from '../tasks/target-options.ts';
 
-/** A condition is a flag, a flag with its value, or the argument `action` with its value. */
+/** Says when options are unused. A condition is a flag, a flag with its value, or the `action` argument with its value. */
 interface Rule {
   readonly with?: string;
-  /** The rule holds if none of these is given. */
+  /** The rule applies only if none of these conditions is met. */
   readonly without?: readonly string[];
   readonly unused?: readonly string[];
   readonly allBut?: readonly string[];
@@ -76,7 +76,7 @@ function givenIn(texts: Texts): [Option, readonly string[]][] {
   return [...texts].filter(([one, typed]) => typed.length > 0 && !isOff(one, typed));
 }
 
-/** What `etcdmark.yaml` or a variable sets is for many calls, so it is not named. */
+/** The options given on the command line. Settings are excluded, because they are shared by many invocations. */
 function typedIn(texts: Texts, presetFlags: readonly string[]): [Option, readonly string[]][] {
   return givenIn(texts).filter(([{ flag }]) => !presetFlags.includes(flag) && !OF_OUTPUT.includes(flag));
 }
@@ -86,13 +86,13 @@ function notUsed(found: readonly [Option, readonly string[]][], when: string): s
   return `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} not used ${when}`;
 }
 
-/** For the options of other subcommands. */
+/** A warning for options that belong to a sibling subcommand. */
 export function foreignTexts(command: string, texts: Texts, presetFlags: readonly string[] = []): string[] {
   const found = typedIn(texts, presetFlags);
   return found.length === 0 ? [] : [notUsed(found, command.includes(' ') ? `by ${command}` : 'without a subcommand')];
 }
 
-/** One sentence for each reason. */
+/** Warnings for unused options, one per matching rule. */
 export function unusedTexts(command: string, texts: Texts, presetFlags: readonly string[] = []): string[] {
   const conditions = givenIn(texts).flatMap(([{ flag }, typed]) => [flag, `${flag} ${typed[0]!.toLowerCase()}`]);
   let open = typedIn(texts, presetFlags);

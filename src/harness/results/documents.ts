@@ -1,4 +1,4 @@
-/** The results that wrap others, or list what etcdmark knows. */
+/** Schemas of results that contain other results, and of listings such as disks and profiles. */
 import { z } from 'zod';
 import { SizingSchema } from './run/sizing.ts';
 import { FindingSchema, RecommendationSchema } from './run/advice.ts';
@@ -19,15 +19,15 @@ export const AssessmentSchema = documentOf('assessment', {
 export const ProbesSchema = documentOf('probes', {
   verdict: verdict.optional(),
   probes: listOf(ProbeSchema, 1),
-  /** All stored probes of the same disks, the new ones included. */
+  /** All stored probes of the same disks, including the new ones. */
   history: listOf(ProbeSchema).optional(),
 });
 
-/** The verdict is that of the run, unless `note` says that the disk of this machine was slower than the model. */
+/** A run on one disk model. The verdict is the run's, unless `note` says that the real disk was slower than the model. */
 export const DiskResultSchema = object({ model: text, run: RunSchema, verdict, note: text.optional() });
 export type DiskResult = z.infer<typeof DiskResultSchema>;
 
-/** Of a disk model. */
+/** How reliable a disk model's latencies are. */
 export const confidence = z.enum(['measured', 'high', 'medium', 'low']);
 
 const KnownDiskSchema = object({
@@ -35,16 +35,19 @@ const KnownDiskSchema = object({
   confidence,
   sources: texts,
   ...fields(number, 'p50Ms', 'p99Ms'),
-  /** Null if the disk has no limit of its own. */
+  /** Write rate limits; null if the disk has none. */
   ...fields(number.nullable(), 'writesPerS', 'burstWritesPerS'),
-  /** As in a plan for the smallest cluster. */
+  /** The disk's verdict in a plan for the smallest cluster. */
   verdict,
   ...fields(text.optional(), 'text', 'note'),
 });
 export type KnownDisk = z.infer<typeof KnownDiskSchema>;
 export const DisksSchema = documentOf('disks', { disks: listOf(KnownDiskSchema) });
 
-/** `falseElections`: although no member had failed. `failoverMs`: from the end of the leader to the next acknowledged write. */
+/**
+ * The outcome of one timeout trial. `falseElections` counts elections without a member failure. `failoverMs` is the
+ * time from killing the leader to the next acknowledged write.
+ */
 const TriedSchema = object(fields(number, 'heartbeatMs', 'electionMs', 'falseElections', 'failoverMs'));
 export type TriedTimeouts = z.infer<typeof TriedSchema>;
 
@@ -52,16 +55,19 @@ export const AdviceSchema = documentOf('advice', {
   recommendations: listOf(RecommendationSchema),
   findings: listOf(FindingSchema).optional(),
   sizing: SizingSchema.optional(),
-  /** The present timeouts, then the recommended ones if they differ. Each pair was watched for `watchS`. */
+  /** The current timeouts, followed by the recommended ones if they differ. Each pair was observed for `watchS`. */
   tried: listOf(TriedSchema).optional(),
   watchS: number.optional(),
 });
 
 const AlertSchema = object({
-  /** `title` is that of its panel. In `text`, `{{ $labels.instance }}` names the member. */
+  /** `title` is the dashboard panel's title. In `text`, `{{ $labels.instance }}` names the member. */
   ...fields(text, 'name', 'title', 'text', 'nextStep', 'source'),
   severity: z.enum(['critical', 'warning']),
-  /** It fires if this PromQL has been beyond the limit for so many minutes, while `and` held too. */
+  /**
+   * A PromQL expression. The alert fires when it has crossed `limit` for `forMinutes`, while the `and` expression is
+   * also true.
+   */
   value: text,
   comparison: z.enum(['>', '<', '<=', '==']),
   ...fields(number, 'limit', 'forMinutes'),
@@ -90,16 +96,19 @@ export const ClusterSchema = documentOf('cluster', {
   members: listOf(object({ name: text, clientUrl: text, pid: number.optional() })),
 });
 
-/** The figures are missing if the file is damaged. `restoreS`: how long it takes until a restored member serves requests. */
+/**
+ * Backup check fields. The numbers are absent if the file is damaged. `restoreS` is the time until a restored member
+ * serves requests.
+ */
 const BACKUP = {
   verdict,
   text,
   ...fields(number.optional(), 'revision', 'keys', 'bytes', 'restoreS'),
-  /** In hexadecimal, as `snapshot status` shows it. */
+  /** The hash in hexadecimal, as `snapshot status` prints it. */
   hash: text.optional(),
   kinds: listOf(object({ name: text, count: number })).optional(),
 };
 
-/** The result for the last file, and for each one. */
+/** The top-level fields describe the last file, and `files` has the result for each file. */
 export const BackupSchema = documentOf('backup', { ...BACKUP, files: listOf(object({ file: text, ...BACKUP })) });
 export type BackupDocument = z.infer<typeof BackupSchema>;

@@ -1,6 +1,6 @@
 /**
- * HdrHistograms of latencies (in whole microseconds, from 1 µs to an hour, with three significant digits), and their conversion to
- * and from the `Latency` in a Run.
+ * Latency HdrHistograms (whole microseconds, 1 µs to one hour, three significant digits), and conversion to and from a
+ * Run's `Latency`.
  */
 import { build, decodeFromCompressedBase64, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
 import type { Histogram, JsHistogram } from 'hdr-histogram-js';
@@ -26,19 +26,19 @@ export function newHistogram(): Histogram {
   });
 }
 
-/** Records a duration `count` times, rounded to whole microseconds. */
+/** Records a duration, rounded to whole microseconds. */
 export function recordMs(histogram: Histogram, durationMs: number): void {
   const us = Math.min(HIGHEST_TRACKABLE_US, Math.max(0, Math.round(durationMs * 1000)));
   histogram.recordValue(us);
 }
 
-/** A histogram in µs as a Latency. */
+/** Converts a histogram in µs to a Latency. */
 export function latencyFrom(histogram: Histogram): Latency {
   if (histogram.totalCount === 0) return emptyLatency();
   return figuresOf(histogram, histogram.getValueAtPercentile(0) / 1000, histogram.maxValue / 1000);
 }
 
-/** The histogram of a Latency, in µs; empty if it has no samples or only a server's buckets. */
+/** Decodes a Latency's histogram, in µs. Empty if the Latency has no samples or only Prometheus buckets. */
 export function histogramFrom(latency: Latency): Histogram {
   if (!isMeasured(latency) || latency.hdr === null) return newHistogram();
   try {
@@ -48,7 +48,7 @@ export function histogramFrom(latency: Latency): Histogram {
   }
 }
 
-/** Combines several distributions. Each must have its histogram. */
+/** Merges several distributions, all of which must have an HdrHistogram. */
 export function combineLatencies(parts: readonly Latency[]): Latency {
   const measured = parts.filter((part) => isMeasured(part));
   const [first] = measured;
@@ -88,7 +88,7 @@ function figuresOf(histogram: Histogram, minMs: number, maxMs: number): Latency 
   };
 }
 
-/** In ascending order, each with its middle and its highest value. */
+/** The non-empty buckets in ascending order, each with its midpoint and upper bound. */
 export function filledBuckets(of: Histogram): { us: number; highestUs: number; count: number }[] {
   const histogram = of as JsHistogram;
   const filled: ReturnType<typeof filledBuckets> = [];
@@ -105,7 +105,10 @@ export function filledBuckets(of: Histogram): { us: number; highestUs: number; c
   return filled;
 }
 
-/** The library's own mean and deviation take milliseconds, because they work out every empty bucket. A run needs them each second. */
+/**
+ * Computes the mean and standard deviation, which a run needs every second. The library's versions take milliseconds,
+ * because they evaluate every empty bucket.
+ */
 function momentsMsOf(histogram: Histogram): { mean: number; stdDev: number } {
   const filled = filledBuckets(histogram);
   const meanUs = sum(filled, ({ us, count }) => us * count) / histogram.totalCount;

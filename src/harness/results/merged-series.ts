@@ -1,14 +1,14 @@
-/** Keeps a series over time small, however long a measurement lasts. */
+/** Downsamples a time series, so that its size is bounded however long a measurement runs. */
 import type { Probe } from './run/index.ts';
 import { largest, sum } from './stats/index.ts';
 
-/** Each second of twelve minutes, and three times what a chart can show. */
+/** Twelve minutes at one-second resolution, which is three times what a chart can show. */
 export const MOST_SERIES_POINTS = 720;
 
-/** How often a measurement hands over what it has so far. */
+/** How often a measurement reports partial results. */
 export const PARTIAL_EVERY_MS = 60_000;
 
-/** `spanS` seconds from `t` on; one if it is absent. */
+/** An interval of `spanS` seconds (default 1) that starts at `t`. */
 export interface Span {
   readonly t: number;
   readonly spanS?: number | undefined;
@@ -19,12 +19,12 @@ export function endOf({ t, spanS = 1 }: Span): number {
 }
 
 /**
- * When the series is full, each new point makes two older ones merge, so no step takes long. A point never crosses a multiple of
- * twice `stepS`, which lets charts group points without splitting one.
+ * A bounded time series. Once it is full, each new point merges two older ones, so no single call is slow. A point
+ * never crosses a multiple of twice `stepS`, so charts can group points without splitting any.
  */
 export class MergedSeries<Point extends Span> {
   readonly points: Point[] = [];
-  /** The seconds that a new point should cover: a power of two. */
+  /** The resolution of new points in seconds, always a power of two. */
   private stepS = 1;
   private readonly mostPoints: number;
   private readonly combine: (earlier: Point, later: Point) => Point;
@@ -34,12 +34,12 @@ export class MergedSeries<Point extends Span> {
     this.combine = combine;
   }
 
-  /** Where the point that begins at `t` should end. */
+  /** The end time for a point that starts at `t`. */
   endFor(t: number): number {
     return (Math.floor(t / this.stepS) + 1) * this.stepS;
   }
 
-  /** A point within the time or the step of an earlier one is added to that one. */
+  /** Adds a point. If it falls within an earlier point's span or step, the two are merged. */
   add(point: Point): void {
     const { points } = this;
     const at = points.findLastIndex(({ t }) => t <= point.t);
@@ -62,7 +62,7 @@ export class MergedSeries<Point extends Span> {
 
 type Syncs = Omit<NonNullable<Probe['series']>[number], keyof Span>;
 
-/** Several seconds of a probe in one. Its p99 is that of the worst second, because percentiles cannot be added up. */
+/** Merges several seconds of a probe. The p99 is that of the worst second, because percentiles cannot be combined. */
 export function combineSyncs(seconds: readonly Syncs[]): Syncs {
   const count = sum(seconds, (second) => second.count);
   const switches = sum(seconds, (second) => second.switches ?? 0);

@@ -1,18 +1,18 @@
-/** How far long work has come: in which of its steps it is, and how long the rest takes. */
+/** Tracks the progress of a long task: its current step and the estimated time left. */
 import type { Clock } from '../../common/base/clock.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { sum } from './stats/index.ts';
 
 export interface Step {
-  /** What it does, until the work tells more. */
+  /** The step's initial label, shown until the task reports a more specific phase. */
   readonly phase: string;
-  /** Only for the time left. No verdict depends on it. */
+  /** The estimated duration. Used only for the time left, never for a verdict. */
   readonly aboutS: number;
-  /** It ends as soon as it has its answer, so `aboutS` is the most that it takes. */
+  /** True if the step stops as soon as it has a result, which makes `aboutS` an upper bound. */
   readonly mayEndEarly?: boolean;
 }
 
-/** For a workload, the figures of its last few seconds. For a probe, those of its syncs so far. Unknown figures are left out. */
+/** Live statistics: the last few seconds of a workload, or all fsyncs so far of a probe. Unknown values are omitted. */
 export interface LiveFigures {
   readonly ratePerS?: number;
   readonly p50Ms?: number;
@@ -20,60 +20,60 @@ export interface LiveFigures {
   readonly errors?: number;
   /** The WAL fsync p99 of the slowest member. */
   readonly walFsyncP99Ms?: number;
-  /** The longest sync of a probe. */
+  /** A probe's longest fsync. */
   readonly maxMs?: number;
 }
 
-/** The requests of a workload in some interval. */
+/** A workload's request counts for one interval. */
 export interface RequestCounts {
-  /** Undefined if some clients send as fast as they are answered. */
+  /** Undefined if any client is closed-loop. */
   readonly planned: number | undefined;
   readonly completed: number;
   readonly errors: number;
-  /** Pairs of a latency in microseconds and its count. They exclude the warm-up, as reports do. */
+  /** Pairs of a latency in microseconds and its count. Like reports, they exclude the warm-up. */
   readonly latencies: readonly Uint32Array[];
 }
 
-/** What the work tells about itself. Unknown figures are left out. */
+/** The progress that a task reports. Unknown values are omitted. */
 export interface ProgressState extends LiveFigures {
-  /** Such as `filling the database` or `event-flood: rise`. */
+  /** The current activity, such as `filling the database` or `event-flood: rise`. */
   readonly phase: string;
   readonly elapsedS: number;
   readonly totalS?: number;
-  /** About how long the present step still takes. */
+  /** The estimated time left in the current step. */
   readonly leftS?: number;
 }
 
 export interface JobProgress extends ProgressState {
-  /** Counts from 1. Preparations before the first step have no number. */
+  /** The current step, counted from 1. Absent during setup before the first step. */
   readonly step?: number;
   readonly stepCount?: number;
-  /** About how long this step and all later ones take. Left out if it is unknown, or has run out. */
+  /** The estimated time left in this and all later steps. Absent if it is unknown or already exceeded. */
   readonly jobLeftS?: number;
 }
 
 export interface ProgressReporter {
-  /** Names all steps before the first begins. It replaces an earlier plan. */
+  /** Declares all steps before the first one begins. Replaces any earlier plan. */
   readonly plan: (steps: readonly Step[]) => void;
-  /** Takes a step of the plan. Steps may be skipped or repeated. It does nothing if this step goes on already. */
+  /** Begins a planned step; a no-op if it is already the current one. Steps may be skipped or repeated. */
   readonly begin: (step: Step) => void;
   readonly update: (state: ProgressState) => void;
-  /** A message that is worth keeping. */
+  /** Reports a message that should remain visible, such as a warning. */
   readonly note: (text: string) => void;
 }
 
 export interface Position {
   readonly progress: JobProgress;
-  /** The step, or before the first one the phase. */
+  /** The current step, or the phase if no step has begun. */
   readonly part: Step | string;
   readonly partElapsedS: number;
-  /** Of the time of the whole job; undefined if its end is unknown. */
+  /** The completed fraction of the job's total time; undefined if the total is unknown. */
   readonly doneShare: number | undefined;
   readonly mayEndEarly: boolean;
 }
 
 export interface StepTracker extends Omit<ProgressReporter, 'note'> {
-  /** The times go on by the clock, also while the work tells nothing. */
+  /** The current position. Times advance with the clock, even if the task reports nothing. */
   readonly position: () => Position;
 }
 
@@ -131,14 +131,14 @@ function plannedS(steps: readonly Step[]): number {
   return sum(steps, ({ aboutS }) => aboutS);
 }
 
-/** For work that knows its share, but not its speed. The first second says too little about that. */
+/** Extrapolates the time left from the completed fraction. Gives no estimate in the first second, which is too noisy. */
 export function progressByShare(phase: string, elapsedS: number, doneShare: number): ProgressState {
   if (!(elapsedS >= 1 && doneShare > 0 && doneShare <= 1)) return { phase, elapsedS };
   const totalS = elapsedS / doneShare;
   return { phase, elapsedS, totalS: Math.ceil(totalS), leftS: totalS - elapsedS };
 }
 
-/** For a job that is done `count` times in a row: each time is one step. `index` counts from 0. */
+/** Wraps a reporter for a job that repeats `count` times, showing each repetition as one step. `index` counts from 0. */
 export function asRepetition(progress: ProgressReporter, name: string, index: number, count: number): ProgressReporter {
   return {
     plan: (own) => {

@@ -45,7 +45,7 @@ export const RESULT_SCHEMAS = {
 
 export type Result =
   | z.infer<(typeof RESULT_SCHEMAS)[keyof typeof RESULT_SCHEMAS]>
-  // A line of a gate's history.
+  // One line of a gate's history file.
   | (Omit<GateDocument, 'pairs'> & { readonly pairCount: number })
   | (Profile & { readonly kind: 'profile' });
 

@@ -1,4 +1,4 @@
-/** Results that hold several runs or probes. */
+/** Builds and unpacks results that contain several runs or probes. */
 import { UsageError } from '../../common/base/errors.ts';
 import { withSizing, worstProbe } from '../assemble/probe.ts';
 import { assessmentDecision } from '../assemble/run.ts';
@@ -12,11 +12,11 @@ export function assessmentOf(runs: readonly Run[]): ResultOf<'assessment'> {
   return { schemaVersion: 1, kind: 'assessment', verdict: decision.verdict, decision, disk, runs };
 }
 
-/** A single probe stands for itself. */
+/** Bundles probes into one result. A single probe is returned unwrapped. */
 export function probesOf(probes: readonly Probe[]): ResultOf<'probe' | 'probes'> & { readonly verdict: Verdict } {
   const verdict = worstVerdict(probes.map((probe) => probe.verdict));
   if (probes.length === 1) return probes[0]!;
-  // Scripts read the figures of a fio file at the top, however many jobs it has.
+  // Scripts expect a fio file's metrics at the top level, however many jobs it has.
   const top = probes[0]?.recipe === 'fio' && worstProbe(probes);
   return { ...top, ...(top && { text: undefined }), schemaVersion: 1, kind: 'probes', verdict, probes };
 }
@@ -27,7 +27,7 @@ export function runsIn(result: Result): readonly Run[] {
   return result.kind === 'runs' || result.kind === 'assessment' ? result.runs : [];
 }
 
-/** One result that shows runs, or probes, beside each other. */
+/** Combines several runs, or several probes, into one result for comparison. */
 export function combined(results: readonly Result[]): Result {
   if (results.length === 1) return results[0]!;
   if (results.every((one) => one.kind === 'probe' || one.kind === 'probes')) {

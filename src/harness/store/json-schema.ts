@@ -1,4 +1,4 @@
-/** The JSON Schema of each kind of result, made from the declaration that also checks it and gives its type. */
+/** Generates the JSON Schema for each result kind, from the zod schema that also validates and types it. */
 import { z } from 'zod';
 import { PlanWithoutOrderSchema } from '../results/plan.ts';
 import { RESULT_SCHEMAS } from '../results/result.ts';
@@ -6,7 +6,7 @@ import { RESULT_SCHEMAS } from '../results/result.ts';
 export type SchemaKind = keyof typeof RESULT_SCHEMAS;
 export const SCHEMA_KINDS = Object.keys(RESULT_SCHEMAS) as SchemaKind[];
 
-/** It allows unknown fields, because later releases add some. */
+/** The schema allows unknown fields, because later releases may add some. */
 export function resultJsonSchema(kind: SchemaKind): object {
   const schema =
     kind === 'plan'

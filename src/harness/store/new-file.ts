@@ -1,4 +1,4 @@
-/** Files that a command writes to a path that the user gave. */
+/** Writes output files to user-supplied paths. */
 import { existsSync } from 'node:fs';
 import { appendFile, chmod, chown, lstat, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -8,7 +8,7 @@ import { makeOwnFolder } from '../host/own-folder.ts';
 
 type Content = string | Uint8Array;
 
-/** Replaces a file only with `force`, and never follows a link. `flag` is for errors. */
+/** Writes a file. Overwrites only with `force`, and never follows a symlink. `flag` is used in errors. */
 export async function writeNewFile(flag: string, path: string, text: Content, force = false): Promise<void> {
   makeDirectory(flag, dirname(path));
   await assertFree(flag, path, force);
@@ -19,12 +19,12 @@ export async function writeNewFile(flag: string, path: string, text: Content, fo
   }
 }
 
-/** The path holds the old text or the whole new one, also if the disk runs full or the machine stops. Mode and owner stay. */
+/** Replaces a file atomically, even if the disk fills up or the host crashes. Preserves the mode and owner. */
 export async function replaceFile(path: string, text: Content): Promise<void> {
   await withDraft(dirname(path), text, async (draft) => {
     const old = await lstat(path).catch(() => undefined);
     if (old?.isFile() === true) {
-      // Some filesystems have no modes, and only root may give a file away.
+      // Best effort: some filesystems have no modes, and only root can change a file's owner.
       await chmod(draft, old.mode & 0o777).catch(() => undefined);
       await chown(draft, old.uid, old.gid).catch(() => undefined);
     }
@@ -32,7 +32,7 @@ export async function replaceFile(path: string, text: Content): Promise<void> {
   });
 }
 
-/** Only a write shows that a directory takes files: its permissions do not tell of a full disk. */
+/** Checks that a directory is writable by writing to it, because permissions do not reveal a full disk. */
 export async function tryWriting(directory: string): Promise<void> {
   await withDraft(directory, '\n');
 }
@@ -48,7 +48,7 @@ async function withDraft(directory: string, text: Content, keep?: (draft: string
   }
 }
 
-/** Throws before a measurement what `writeNewFile` would throw after it. */
+/** Checks an output path up front, so that `writeNewFile` does not fail after a long measurement. */
 export async function prepareNewFile(flag: string, path: string, force: boolean): Promise<void> {
   if (path === '' || path.endsWith('/')) throw new UsageError(`${flag} '${path}' is not a file path: add a file name`);
   await assertFree(flag, path, force);

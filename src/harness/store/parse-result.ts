@@ -1,4 +1,4 @@
-/** Tells the kinds of results apart, and checks the fields that their reports need. Other fields are kept as they are. */
+/** Detects a result's kind and validates the fields that its report needs. Other fields are preserved. */
 import type { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
 import { PlanWithoutOrderSchema } from '../results/plan.ts';
@@ -20,12 +20,12 @@ const SCHEMAS: Readonly<Record<Result['kind'], z.ZodType>> = {
   }),
 };
 
-/** `name` stands for the text in errors, which are those of `parseRun`. */
+/** Parses and upgrades any result. `name` identifies it in errors, which are the same as for `parseRun`. */
 export function parseResult(json: string, name: string): Result {
   return upgraded(asStored(json, name));
 }
 
-/** As `parseResult`, where only a probe will do. */
+/** Like `parseResult`, but accepts only a probe. */
 export function parseStoredProbe(json: string, name: string): Probe {
   return upgraded(parseProbe(json, name));
 }
@@ -34,11 +34,11 @@ function asStored(json: string, name: string): Result {
   if (/^\{.*\}\n\{/.test(json)) {
     throw new UsageError(`${name} has one result on each line: save one of the lines to a file, and use that`);
   }
-  // A stored run can have hundreds of MB, so it is parsed only once.
+  // A stored run can be hundreds of MB, so avoid parsing it twice.
   if (/^\{\s*"schemaVersion": ?\d+,\s*"kind": ?"run"/.test(json)) return parseRun(json, name);
   const fields = outline(json);
   const kind = fields['kind'] ?? 'run';
-  // A profile is printed in the form of its file, which has no kind.
+  // A profile is printed in its file format, which has no `kind`.
   if (!('kind' in fields) && 'description' in fields && 'phases' in fields) {
     return asStored(JSON.stringify({ ...fields, kind: 'profile' }), name);
   }
@@ -58,7 +58,7 @@ function outline(json: string): { readonly kind?: unknown } {
   try {
     return { ...(JSON.parse(json) as object) };
   } catch {
-    // The kind stands near the start. Its parser says what is wrong.
+    // Guess the kind from the start of the text, so that its parser can report the error.
     return { kind: Object.keys(SCHEMAS).find((kind) => json.slice(0, 60).includes(`"${kind}"`)) };
   }
 }

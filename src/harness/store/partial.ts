@@ -1,9 +1,12 @@
-/** What a long measurement stores while it runs, so that a crash or kill -9 loses only the last minute. */
+/** Saves partial results during a long measurement, so that a crash or kill -9 loses at most one minute. */
 import { dirname } from 'node:path';
 import { makeDirectories } from '../../common/platform/node-disk.ts';
 import { reason, replaceFile } from './new-file.ts';
 
-/** The writer never throws: the measurement goes on, and `tell` hears of the first success and of each new failure. */
+/**
+ * Returns a writer that never throws, so the measurement continues. `tell` is called for the first success and for each
+ * distinct failure.
+ */
 export function partialWriter(tell: (text: string) => void): (path: string, text: string) => Promise<void> {
   const told = new Set<string>();
   return async (path, text) => {

@@ -1,4 +1,4 @@
-/** Reads what commands have stored, or printed with --json. */
+/** Reads stored results and saved --json output. */
 import { constants, existsSync } from 'node:fs';
 import { open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -15,13 +15,13 @@ import { parseResult, parseStoredProbe } from './parse-result.ts';
 export const PROBE_FILE = /^probe-.*\.json$/;
 const RUN_DIRECTORY = /^\d{4}-[\d-]+T[\d-]+Z-[^.]*$/;
 
-/** Reads a file with what `--json` printed, or a directory that `run`, `assess` or `probe --history` made. */
+/** Reads a file of saved `--json` output, or a result directory from `run`, `assess` or `probe --history`. */
 export async function readResult(path: string): Promise<Result> {
   const names = await namesIn(path);
   if (names === undefined) return parseResult(await readResultText(path), path);
   if (names.includes('run.json')) return readResult(join(path, 'run.json'));
   const runs = await runDirectoriesIn(path);
-  // `assess` writes a page about all runs beside them.
+  // `assess` writes an overall report next to its run directories.
   if (runs.length > 0 && names.includes('report.html')) return assessmentOf(await Promise.all(runs.map(loadRun)));
   if (runs.length > 1) throw new UsageError(`${path} contains several runs: use one of ${runs.join(', ')}`);
   if (runs.length === 1) return readResult(runs[0]!);
@@ -32,7 +32,7 @@ export async function readResult(path: string): Promise<Result> {
   return probesOf(await Promise.all(files.map(async (file) => parseStoredProbe(await readResultText(file), file))));
 }
 
-/** As `readResult`, for a result with exactly one Run. */
+/** Like `readResult`, but requires a result with exactly one Run. */
 export async function loadRun(path: string): Promise<Run> {
   const result = await readResult(path);
   const [run, other] = runsIn(result);
@@ -42,14 +42,14 @@ export async function loadRun(path: string): Promise<Run> {
   throw new UsageError(`${path} contains several runs: use one of ${choices}`);
 }
 
-/** Also those that have lost their run.json: an assessment must not pass without them. */
+/** Lists run directories, including those whose run.json is missing, so that an assessment cannot pass without them. */
 export async function runDirectoriesIn(path: string): Promise<string[]> {
   return ((await namesIn(path)) ?? [])
     .filter((name) => RUN_DIRECTORY.test(name) || existsSync(join(path, name, 'run.json')))
     .map((name) => join(path, name));
 }
 
-/** Undefined if the path is not a directory. */
+/** The sorted directory entries; undefined if the path is not a directory. */
 async function namesIn(path: string): Promise<string[] | undefined> {
   try {
     return (await stat(path)).isDirectory() ? (await readdir(path)).sort() : undefined;
@@ -77,7 +77,10 @@ export async function readResultText(path: string): Promise<string> {
   }
 }
 
-/** The text, the parsed document and its checked copy are in memory together. Source: assumed. */
+/**
+ * Heap needed per byte of a result: the text, the parsed document and its validated copy are in memory together.
+ * Source: assumed.
+ */
 const HEAP_PER_BYTE = 5;
 
 function assertFits(bytes: number, path: string): void {

@@ -41,14 +41,14 @@ export async function writeRunDirectory(run: Run, { root }: { readonly root: str
   return paths;
 }
 
-/** The page about all disks goes beside the report of one, so that the root holds only runs. Resolves to its path. */
+/** Writes the disk comparison into one run's directory, so that the root contains only runs. Resolves to its path. */
 export async function writeComparisonPage(comparison: ResultOf<'disk-comparison'>, directory: string): Promise<string> {
   const page = join(directory, 'disks.html');
   await writeNew(page, await render(comparison, 'html'));
   return page;
 }
 
-/** Makes one directory with a Run directory for each profile. Resolves to the path of the page about all of them. */
+/** Creates a directory with one run directory per workload. Resolves to the path of the overall report. */
 export async function writeAssessmentDirectory(assessment: ResultOf<'assessment'>, root: string): Promise<string> {
   const { runs } = assessment;
   const directory = await newRunDirectory(root, directoryName(runs[0]!.startedAt, 'assess'));
@@ -62,7 +62,7 @@ export async function writeAssessmentDirectory(assessment: ResultOf<'assessment'
   return report;
 }
 
-/** Stores a Run that goes on. `writeRunDirectory` removes it when it has stored the whole. */
+/** Returns a writer for partial runs. `writeRunDirectory` removes the partial file once the final run is stored. */
 export function partialRunWriter(root: string, tell: (text: string) => void): (run: Run) => Promise<void> {
   const write = partialWriter(tell);
   return (run) => write(partialRunPath(run, root), serializeRun(run));
@@ -110,7 +110,7 @@ async function newRunDirectory(root: string, name: string): Promise<string> {
   );
 }
 
-/** False if the path exists, even as a link. */
+/** Creates a directory. Returns false if the path already exists, even as a symlink. */
 async function makeDirectory(path: string): Promise<boolean> {
   try {
     await mkdir(path);

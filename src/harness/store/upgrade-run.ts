@@ -1,11 +1,11 @@
-/** Gives a run of an earlier release the reasons, the cause and the advice of today. Its verdict stays. */
+/** Adds the reasons, cause and recommendations that a run from an earlier release lacks. Its verdict never changes. */
 import { definedOf } from '../../common/base/defined.ts';
 import { judgeRun } from '../judge/run/reasons.ts';
 import { wordedReason } from '../wording/run/reasons.ts';
 import { advised } from '../assemble/run.ts';
 import type { Reason, Run } from '../results/run/index.ts';
 
-/** Its probe has been upgraded before. */
+/** The caller must upgrade the run's probe first. */
 export function upgradedRun(stored: Run): Run {
   if (stored.reasons?.every(({ row, note }) => row ?? note)) return stored;
   const today = judgeRun(stored).map((ruling) => wordedReason(ruling, stored));
@@ -28,7 +28,7 @@ function withParts(reason: Reason, today: readonly Reason[]): Reason {
   return { ...definedOf({ doubt, row, note: rest.replace(/^That is/, `${name} is`) || undefined }), ...reason };
 }
 
-/** Up to 1.1.0, a search stored only its rates, and the words for each miss. */
+/** Derives `headroom` for releases up to 1.1.0, which stored only the trial rates and a text for each miss. */
 export function withHeadroom(run: Run): Run {
   const { knee, total, durationS } = run;
   const loadPerS = total.scheduled / Math.max(1, durationS);

@@ -1,6 +1,7 @@
 /**
- * Results of earlier releases get today's shape when they are read, so that rules know no other. An upgrade only adds fields
- * and appends to lists, because `report --json` must give back every stored value. It leaves a result of today as it is.
+ * Upgrades results from earlier releases to the current shape on read, so that the rules handle only one shape. An
+ * upgrade only adds fields and appends to lists, because `report --json` must return every stored value. Current
+ * results are unchanged.
  */
 import type { Result } from '../report/index.ts';
 import type { MeasuredHost } from '../results/fleet.ts';
@@ -43,7 +44,7 @@ export function upgraded(result: Result): Result {
   }
 }
 
-/** Also for a probe that has just been made: the image or the program of a host can be of another release. */
+/** Also used for new probes, because a remote host's image or executable can be from another release. */
 export function upgradedHost<Host extends MeasuredHost>(host: Host): Host {
   return host.probe === undefined ? host : { ...host, probe: upgradedProbe(host.probe) };
 }
@@ -62,7 +63,7 @@ function withHistory<Holder extends { readonly kind: string; readonly history?: 
   return holder.history === undefined ? holder : { ...holder, history: holder.history.map(upgradedProbe) };
 }
 
-/** Earlier releases did not store which note says what was covered. */
+/** Finds the coverage note, whose index earlier releases did not store. */
 function withCoverageIndex<Gate extends Pick<GateDocument, 'notes' | 'coverageNoteIndex'>>(gate: Gate): Gate {
   const index = gate.notes.findIndex((note) => note.startsWith('Covered: '));
   return index === -1 ? gate : { ...gate, coverageNoteIndex: gate.coverageNoteIndex ?? index };

@@ -1,4 +1,7 @@
-/** The options of the public API. Each is a flag in camelCase: `etcdmark COMMAND --help` has its meaning and default. */
+/**
+ * Option types of the public API. Each option is a flag in camelCase; see `etcdmark COMMAND --help` for its meaning and
+ * default.
+ */
 import type { ResultOf } from '../report/index.ts';
 import type { JobProgress } from '../results/progress.ts';
 import type { Probe } from '../results/run/index.ts';
@@ -14,21 +17,21 @@ import type { RUN_OPTIONS } from './run.ts';
 type Optional<Fields> = { readonly [Name in keyof Fields]?: Fields[Name] | undefined };
 type OneOrMore = string | readonly string[];
 type Named = OneOrMore | Readonly<Record<string, string | number>>;
-/** With its unit: `30s`, `8ms`, `10/min`, `2%`. */
+/** A number with its unit: `30s`, `8ms`, `10/min`, `2%`. */
 type Quantity = string;
 
 export interface TaskProgress extends JobProgress {
-  /** A message that is worth keeping, such as a warning or the result of one step. */
+  /** A one-off message, such as a warning or the result of a step. */
   readonly note?: string;
 }
 
 export interface TaskOptions {
-  /** Stops the work. The call cleans up, and then rejects with the signal's reason. */
+  /** Cancels the call, which cleans up and then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: TaskProgress) => void) | undefined;
 }
 
-/** The keys of the tables that differ from their flags. */
+/** Maps option table keys to API names, where the two differ. */
 interface Names {
   durationS: 'duration';
   probeDurationS: 'probeDuration';
@@ -43,7 +46,7 @@ interface Names {
   limits: 'limit';
 }
 
-/** The options that are not written as the task receives them. */
+/** Options whose API type differs from the parsed value that the task receives. */
 type Written = Record<'duration' | 'probeDuration' | 'databaseSize' | 'timeBudget' | 'since' | 'until', Quantity> &
   Record<'endurance' | 'churn' | 'eventTtl' | 'growth' | 'compactionInterval', Quantity> &
   Record<'endpoints' | 'metricsEndpoints' | 'peer' | 'hosts' | 'recordSizes', OneOrMore> & {
@@ -61,7 +64,7 @@ type Plain<Value> = Value extends boolean | number | string
     ? OneOrMore
     : string;
 
-/** `Own` has the types that differ in this task. */
+/** Derives the API options from an option table. `Own` overrides types for one task. */
 type OptionsOf<Table extends OptionTable, Own = unknown, Special = Written & Own> = TaskOptions &
   Optional<{
     [Key in keyof Table as NameOf<Key>]: NameOf<Key> extends keyof Special
@@ -70,7 +73,7 @@ type OptionsOf<Table extends OptionTable, Own = unknown, Special = Written & Own
   }>;
 
 export type ProbeOptions = OptionsOf<typeof PROBE_OPTIONS, { path: string; recipe: string; profile: string }>;
-/** `output` is the directory in which to store the result and its reports. Without it nothing is stored. */
+/** Options for `run`. The result and its reports are stored only if `output` names a directory. */
 export type RunOptions = OptionsOf<typeof RUN_OPTIONS, { neighbour: string; profile: string }> & {
   readonly profile: string;
 };

@@ -1,4 +1,4 @@
-/** Probes the disk, and drives the most demanding profiles against a target on it. */
+/** Probes a disk, then runs the most demanding workloads against a target on that disk. */
 import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
@@ -28,13 +28,16 @@ import { withSnapshot } from './started-members.ts';
 import { DEFAULT_MEMBERS, peerFacts, targetSpec } from './target-options.ts';
 import { OF_LOAD, profilesOf, withDefaults, without, type ClusterArguments } from './your-cluster.ts';
 
-/** What strains a control plane most: the rollout of a release, a flood of events, and many CI jobs. */
+/** The workloads that stress a control plane most: a release rollout, an event flood, and many CI jobs. */
 const DEFAULT_PROFILES = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
 
-/** Enough requests for a p99 of each kind, and the shortest time in which ci-200-jobs has all its jobs. */
+/**
+ * Default workload duration: enough requests for a p99 per request class, and the minimum for ci-200-jobs to reach full
+ * concurrency.
+ */
 const LOAD_S = 10;
 
-/** One for each member and one for the load. With fewer, the loads would measure the wait for a CPU. */
+/** One CPU per member and one for the load generator. With fewer, the workloads would measure CPU contention. */
 const CPUS_FOR_THREE = DEFAULT_MEMBERS + 1;
 
 export const ASSESS_OPTIONS = {
@@ -67,15 +70,15 @@ export const ASSESS_OPTIONS = {
   ),
 };
 
-/** They get what was measured, also if the task then ends with an error. */
+/** Callbacks that receive intermediate results, so that these survive a later error. */
 interface Listeners {
   readonly onPartial?: ((soFar: Probe) => void) | undefined;
   readonly onProbe?: (probe: Probe) => void;
-  /** After each load. */
+  /** Called after each workload. */
   readonly onLoads?: (soFar: ResultOf<'assessment'>) => void;
 }
 
-/** Ends early if a volume runs full. */
+/** Runs the assessment. Stops early if a volume fills up. */
 export function assessTask(
   args: LoadArguments<typeof ASSESS_OPTIONS>,
   context: TaskContext,
@@ -101,14 +104,14 @@ async function assessTarget(
   const spec = targetSpec(args, context);
   protectLiveEtcd([spec.kind === 'endpoints' ? spec : { ...spec, dataRoot }], args, gently);
   return withSnapshot(args, dataRoot, context, (checked) => {
-    // The probe takes the size of a running cluster's database too.
+    // The probe uses the stated database size even when the target is a running cluster.
     const databaseBytes = checked.backup?.bytes ?? stated.databaseBytes;
     const described = { ...stated, databaseBytes, peerRttMs: args.linkRttMs || stated.peerRttMs };
     return assess(checked, { described, plan, mayGoOn: given.durationS === undefined }, context, listeners);
   });
 }
 
-/** The loads are for the cluster that the plan names, unless a --profile was typed. */
+/** Takes the cluster size and workloads from the plan, unless --profile was given on the command line. */
 function withClusterOf<Arguments extends ClusterArguments>(
   plan: Plan,
   given: Arguments,
@@ -147,7 +150,7 @@ async function assess(
   await checkLoad(profiles, specOnDisk, args);
   const scaled = profiles.map((one) => fitProfile(one, { rateScale: args.rateScale }));
   const { probeDurationS: durationS, enduranceBytes, requireMount } = args;
-  // The heaviest of the default loads is the default of a probe.
+  // The probe's default workload is already the heaviest of the default workloads.
   const isChosen = args.profile.length + args.set.length > 0 || (args.rateScale ?? 1) !== 1;
   const load = plan ? loadOfPlan(plan) : probedLoad(described, isChosen ? scaled : []);
   const sizes = plan ? { planned: load.sizing } : { described: describedSizing(described, isChosen ? scaled : []) };
@@ -191,7 +194,7 @@ async function assess(
     };
     let run = await measure();
     if (run === undefined) break;
-    // In production each member has a disk of its own, so only one member alone can show that the disk is too slow.
+    // Production members do not share a disk, so only a single-member run can show that the disk is too slow.
     if (
       specOnDisk.kind !== 'endpoints' &&
       args.members === undefined &&
@@ -223,7 +226,7 @@ async function assess(
   return assessedSoFar(runs, profiles);
 }
 
-/** Loads that are missing keep it from passing. */
+/** The assessment of the runs so far. It cannot pass while workloads are missing. */
 function assessedSoFar(runs: readonly Run[], profiles: readonly Profile[]): ResultOf<'assessment'> {
   const missing = profiles.slice(runs.length).map(({ name }) => name);
   if (missing.length === 0) return assessmentOf(runs);
@@ -232,7 +235,10 @@ function assessedSoFar(runs: readonly Run[], profiles: readonly Profile[]): Resu
   return assessmentOf([...runs.slice(0, -1), { ...last, warnings: [...(last.warnings ?? []), warning] }]);
 }
 
-/** Undefined leaves the default. A profile that stops members needs a majority of others, and links need two ends. */
+/**
+ * Returns 1 if the host has too few CPUs for three members, and otherwise undefined for the default. Profiles that stop
+ * members, and simulated links, always need several members.
+ */
 function membersFor(
   { endpoints, linkRttMs }: Pick<LoadArguments, 'endpoints' | 'linkRttMs'>,
   profiles: readonly Profile[],

@@ -1,4 +1,7 @@
-/** Runs a task for a program. Its options are read by the table of the flags, so both have the same defaults and checks. */
+/**
+ * Runs a task for the public API. Options are parsed with the command's option table, so the API has the same defaults
+ * and validation as the flags.
+ */
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { realClock } from '../../common/platform/clock.ts';
 import { silentLogger } from '../../common/platform/log.ts';
@@ -25,7 +28,7 @@ export async function callTask<Table extends OptionTable, Outcome>(
   const { args, argv } = readOptions(command, table, withNamedResults(flags, results));
   const failure = new AbortController();
   const signal = AbortSignal.any([callerSignal, failure.signal]);
-  // Progress comes from timers, where an error of the callback would end the process.
+  // Progress is reported from timers, where an exception in the callback would crash the process.
   const tell = (progress: TaskProgress): void =>
     void new Promise((resolve) => resolve(onProgress(progress))).catch((error) => failure.abort(error));
   const clock = realClock();
@@ -46,13 +49,13 @@ export async function callTask<Table extends OptionTable, Outcome>(
       log: silentLogger,
     });
   } finally {
-    // A verdict on part of the work must not be taken for one on all of it.
+    // Reject after an abort, so that a partial verdict is not mistaken for a complete one.
     callerSignal.throwIfAborted();
     failure.signal.throwIfAborted();
   }
 }
 
-/** `plan` and `disk` also take what another function has resolved to. Each such result is added to `results`, and replaced by its name there. */
+/** `plan` and `disk` also accept result objects. Stores each such object in `results`, and replaces it with its key there. */
 function withNamedResults(
   values: Readonly<Record<string, unknown>>,
   results: Map<string, Result>,
@@ -69,7 +72,7 @@ function withNamedResults(
   return { ...values, ...mapDefined({ plan: values['plan'], disk: values['disk'] }, named) };
 }
 
-/** `argv` is the command line that does the same, for reports. */
+/** Parses API options. The returned `argv` is the equivalent command line, for reports. */
 function readOptions<Table extends OptionTable>(
   command: string,
   table: Table,
@@ -95,7 +98,7 @@ function nameOf({ flag }: Option): string {
   return flag.replace(/^--/, '').replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
 }
 
-/** The value as it would be typed. Errors do not repeat it, because it may be a password. */
+/** Converts an API value to command-line strings. Errors never echo the value, because it may be a password. */
 function textsOf(option: Option, value: unknown): string[] {
   const { placeholder, isList = false, isRequired = false } = option;
   const refuse = (what: string): never => {

@@ -1,4 +1,4 @@
-/** What a task gets besides the values of its options. A task measures and judges; it prints nothing. */
+/** The context in which tasks run. A task measures and judges, but never prints. */
 import type { Clock } from '../../common/base/clock.ts';
 import { withoutSecrets } from '../../common/base/secrets.ts';
 import { shellWord } from '../../common/base/shell.ts';
@@ -10,22 +10,25 @@ import type { ProgressReporter } from '../results/progress.ts';
 import type { SuiteTimes } from '../results/run/index.ts';
 
 export interface TaskContext extends Pick<CliContext, 'env' | 'argv' | 'version' | 'signal'> {
-  /** The flags whose values all come from `etcdmark.yaml` or a variable, and single names such as `--set jobs`. */
+  /** Flags set only by `etcdmark.yaml` or a variable, and individual list entries such as `--set jobs`. */
   readonly presetFlags?: readonly string[];
-  /** Results that a program has passed in place of files, by the names that stand for them in the options. */
+  /** Result objects that an API caller passed instead of files, keyed by the names that replace them in the options. */
   readonly results?: ReadonlyMap<string, Result>;
   readonly clock: Clock;
-  /** In place of the CPU suite, which takes a quarter of a second. */
+  /** Replaces the CPU benchmark suite, which takes a quarter of a second. */
   readonly timeCpu?: () => SuiteTimes;
-  /** Shortens the warm-up of started members, for tests that judge no speed. */
+  /** Shortens the warm-up of started members, for tests that do not depend on performance. */
   readonly warmUpS?: number;
   readonly log: Logger;
   readonly progress: ProgressReporter;
-  /** Set while `--metrics-listen` serves them. */
+  /** Set only with `--metrics-listen`. */
   readonly liveMetrics?: LiveMetrics;
 }
 
-/** Undefined if the signal ends a step before it has measured anything. What earlier steps have measured must not be lost then. */
+/**
+ * Resolves to undefined if the step is aborted before it measures anything, so that the caller can keep the results of
+ * earlier steps.
+ */
 export function unlessInterrupted<T>(step: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
   return step.catch((error: unknown) => {
     if (signal.aborted && error === signal.reason) return undefined;
@@ -33,7 +36,7 @@ export function unlessInterrupted<T>(step: Promise<T>, signal: AbortSignal): Pro
   });
 }
 
-/** The command line for reports: without passwords and the values of headers, and quoted for a POSIX shell. */
+/** The command line for reports, quoted for a POSIX shell, with passwords and header values redacted. */
 export function commandText(argv: readonly string[]): string {
   const words = argv.map((word, i) => {
     const [, flag = '', header] = /^(--prometheus-?header=)(.*)/is.exec(word) ?? [];

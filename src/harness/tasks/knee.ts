@@ -1,4 +1,7 @@
-/** Finds the knee: the highest rate at which a run of a profile meets its limits. The Universal Scalability Law is fitted to all trials. */
+/**
+ * Finds the knee: the max throughput at which a workload meets its SLO. Also fits the Universal Scalability Law to the
+ * trials.
+ */
 import { OperationError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { AlarmType } from '../../common/api/index.ts';
@@ -22,7 +25,7 @@ export interface Trial {
 }
 
 interface KneeProgress {
-  /** Trials so far. */
+  /** The number of trials so far. */
   readonly count: number;
   readonly last: Knee['points'][number];
   /** Undefined after the last trial. */
@@ -51,7 +54,7 @@ export async function findKnee({ slo, seed, trial, onTrial }: KneeOptions): Prom
     onTrial?.({ count: history.length, last: pointOf(last), nextPerS, trialsLeft: search.trialsLeft });
   }
   const { trials, met, missed } = search;
-  // An empty trial at the lowest rate does not explain why the higher ones missed.
+  // A trial without measurements at the lowest rate does not explain why the higher rates missed the SLO.
   const measuredMiss = trials.find(({ miss }) => miss && !miss.isUnmeasured)?.miss;
   const { limit = 'none', isLowerBound = true } = (met ? undefined : measuredMiss) ?? missed?.miss ?? {};
   const points = trials.map(pointOf);
@@ -81,7 +84,7 @@ function pointOf({ ratePerS, total, miss }: Trial): Knee['points'][number] {
 function scalability(points: Knee['points'], seed: number): Pick<Knee, 'usl'> {
   const usable = points.filter((point) => point.ratePerS > 0 && point.achievedPerS > 0);
   if (new Set(usable.map((point) => point.ratePerS)).size < 3) return {};
-  // The law needs a load of 1 for a single client, so the lowest rate is the unit.
+  // The USL expects a load of 1 for a single client, so normalize by the lowest rate.
   const unit = usable[0]!.ratePerS;
   const { lambda, sigma, kappa, intervals } = fitScalabilityLaw(
     usable.map((point) => ({ load: point.ratePerS / unit, throughput: point.achievedPerS })),
@@ -94,13 +97,13 @@ function scalability(points: Knee['points'], seed: number): Pick<Knee, 'usl'> {
 
 interface SearchKneeOptions extends MeasureRunOptions {
   readonly slo: Slo;
-  /** Measured time per trial. `durationS` is that of the run after the search. */
+  /** The measured time per trial. `durationS` applies to the full run after the search. */
   readonly trialS: number;
-  /** Gets one line after each trial, and how long the search still takes if that is known. */
+  /** Called after each trial with a status line and, if known, the remaining search time. */
   readonly onTrial: (text: string, leftS: number | undefined) => void;
 }
 
-/** Searches the knee of a profile at a target. Rejects with OperationError if a trial cannot be judged. */
+/** Searches for a workload's knee on a target. Rejects with OperationError if a trial cannot be judged. */
 export function searchKnee({ slo, trialS, onTrial, ...options }: SearchKneeOptions): Promise<Knee> {
   const { clock, durationS, seed, rateScale = 1 } = options;
   const profile = withObjective(options.profile, slo);
@@ -117,13 +120,13 @@ export function searchKnee({ slo, trialS, onTrial, ...options }: SearchKneeOptio
   });
 }
 
-/** With the warm-up of the profile. */
+/** The duration of a run, including the profile's warm-up. */
 export function lengthS(profile: Profile, durationS: number | undefined): number {
   const fitted = fitProfile(profile, { durationS });
   return (fitted.warmup + measuredMs(fitted)) / 1_000;
 }
 
-/** Leaves the database as it was, so that the next trial has the same space. */
+/** Runs one trial. If allowed, compacts afterward, so that the next trial has the same free space. */
 export async function runTrial(
   options: MeasureRunOptions & { readonly rateScale: number; readonly durationS: number },
 ): Promise<Trial> {
@@ -148,7 +151,8 @@ export async function runTrial(
           : cause;
       throw new OperationError(`the max throughput search stopped early: ${why}`, { cause: signal?.reason });
     }
-    // etcd then refuses the writes of all later trials too. Endpoints are watched during the trial.
+    // After a NOSPACE alarm, etcd would reject the writes of all later trials. External endpoints are monitored during
+    // the trial instead.
     if (isStartedHere && (await control.alarm({})).alarms.some(({ alarm }) => alarm === AlarmType.NOSPACE)) {
       throw new OperationError(
         `the max throughput search stopped because the database reached its quota at ${formatRate(ratePerS)}: ` +
@@ -160,7 +164,7 @@ export async function runTrial(
   return { ratePerS, total, miss: whyMissed(run) };
 }
 
-/** Status stands in for a cluster without metrics. */
+/** True if the database is near its quota. Falls back to the Status RPC if the cluster has no metrics. */
 async function isNearlyFull({ server, target }: Run, control: ControlClient): Promise<boolean> {
   const status = server.dbSizeBytes === null ? await control.status({}).catch(() => undefined) : undefined;
   const quotaBytes = target.settings?.quotaBackendBytes || status?.dbSizeQuota || DEFAULT_THRESHOLDS.quotaDefault.value;
@@ -168,8 +172,8 @@ async function isNearlyFull({ server, target }: Run, control: ControlClient): Pr
 }
 
 /**
- * `trial 4: 2,980/s, p99 41 ms, met the SLO; next: 4,200/s; about 2 min left`. The time includes the run after the search, whose load takes
- * `longerS` longer than that of a trial.
+ * Formats a status line: `trial 4: 2,980/s, p99 41 ms, met the SLO; next: 4,200/s; about 2 min left`. The estimate
+ * includes the full run after the search, which takes `longerS` more than a trial.
  */
 export function trialText(
   { count, last, nextPerS, trialsLeft }: KneeProgress,

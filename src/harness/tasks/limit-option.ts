@@ -1,4 +1,4 @@
-/** `--limit NAME=VALUE`: replaces limits of the diagnosis and of its alerts. */
+/** `--limit NAME=VALUE`: overrides the limits that diagnoses and alerts use. */
 import { UsageError } from '../../common/base/errors.ts';
 import {
   BYTES_PER_S,
@@ -13,7 +13,7 @@ import {
 import { DEFAULT_THRESHOLDS, LIMIT_NAMES, type Thresholds } from '../judge/index.ts';
 import { listOption, oneOf, toggle, type Option } from './options.ts';
 
-/** What a limit measures, and the unit of its value. */
+/** The dimension and unit of a limit. */
 function unitOf({ value, unit }: Thresholds[keyof Thresholds]): [Dimension, string] {
   if (unit === 'an hour') return [RATE_PER_S, '/h'];
   if (unit.startsWith('%')) return [SHARE, '%'];
@@ -31,7 +31,7 @@ const limit = {
     if (value === undefined || value === 0) {
       throw new UsageError(`${flag}: '${text}' needs a number above 0: write ${name}=${usual.value} (${usual.unit})`);
     }
-    // Only shares are below 1. A share of 80 would never be reached.
+    // Only fractions have defaults below 1. A fraction of 80 could never be reached.
     if (usual.value < 1 && value > 1) {
       throw new UsageError(`${flag}: '${text}' is not a fraction from 0 to 1: write ${name}=0.8 for 80%`);
     }
@@ -43,7 +43,7 @@ const typedLimits = listOption('--limit', limit, 'Override a limit, such as peer
 
 export const STRICT_OPTION = toggle('--strict-commits', 'Fail instead of warning if backend commit p99 reaches 25 ms');
 
-/** The command receives all limits. */
+/** Resolves to the full set of limits: the defaults with the overrides applied. */
 export const limitOption: Option<Thresholds> = {
   ...typedLimits,
   read: (texts) => Object.assign({ ...DEFAULT_THRESHOLDS }, ...typedLimits.read(texts)) as Thresholds,

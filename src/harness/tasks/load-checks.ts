@@ -1,4 +1,4 @@
-/** Checks before a load starts, while nothing loads the machine yet. */
+/** Preflight checks that run before a workload starts, while the host is still idle. */
 import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
@@ -13,18 +13,21 @@ import { specFor, type LoadArguments } from './load-options.ts';
 import { checkNeighbour } from './neighbour.ts';
 import { assertStartable } from './started-members.ts';
 
-/** The segment in use and the next one. */
+/** The active WAL segment and the preallocated next one. */
 const RESERVED_SEGMENTS = 2;
-/** Old segments that etcd keeps. Source: etcd --max-wals. */
+/** Old WAL segments that etcd retains. Source: etcd --max-wals. */
 const KEPT_SEGMENTS = 5;
 
-/** Other machines that send the load. Their memory is not known here. */
+/** Remote load generators, whose memory is unknown here. */
 interface Places {
   readonly hosts?: string | undefined;
   readonly kubernetes?: boolean;
 }
 
-/** Throws if the watches do not fit, the results cannot be stored, or the target cannot be used, must not be loaded, or has too little space. */
+/**
+ * Throws if the watches do not fit in memory, the results cannot be stored, or the target is unusable, unsafe to load
+ * or short of space.
+ */
 export async function checkLoad(
   profiles: readonly Profile[],
   spec: TargetSpec,
@@ -44,8 +47,9 @@ export async function checkLoad(
   }
   const directory = spec.dataRoot ?? tmpdir();
   const freeBytes = freeBytesOf(directory);
-  // Filling can be over before etcd deletes old segments of its log, and the bundled server imports a backup from a copy. etcd needs a
-  // second copy of a backup only to defragment, which one member does alone.
+  // Reserve two copies per member: a fill can finish before etcd purges old WAL segments, and the bundled server
+  // imports a backup from a copy. Real etcd needs a second copy of a backup only to defragment, which a single member
+  // does on its own.
   const copies = load.backup && spec.kind === 'etcd' ? Math.max(2, spec.members) : 2 * spec.members;
   const smaller = load.backup
     ? 'a smaller backup'
@@ -58,7 +62,7 @@ export async function checkLoad(
     const plan = dryRun({ ...load, profile });
     const writtenBytes = plan.sources.reduce((sum, source) => sum + (source.writtenBytes ?? 0), plan.preloadedBytes);
     const { quotaBackendBytes = 0 } = settingsOf(own.flags ?? [], '');
-    // However long a run is, etcd takes no writes beyond its quota. A negative one means none.
+    // etcd stops accepting writes at its quota, however long the run is. A negative quota means no limit.
     const storedBytes = quotaBackendBytes > 0 ? Math.min(writtenBytes, quotaBackendBytes) : writtenBytes;
     const neededBytes = copies * databaseBytes + neighbourBytes + spec.members * memberBytes(storedBytes);
     if (neededBytes <= freeBytes) continue;
@@ -69,20 +73,23 @@ export async function checkLoad(
   }
 }
 
-/** What one member stores on its disk: the log with what is reserved for it, and the database. */
+/** One member's disk usage: the WAL, including preallocated segments, and the database. */
 export function memberBytes(writtenBytes: number): number {
   const logBytes = Math.min(writtenBytes, KEPT_SEGMENTS * SEGMENT_BYTES);
   return RESERVED_SEGMENTS * SEGMENT_BYTES + logBytes + writtenBytes;
 }
 
-/** What this process and a member keep open without any client. Source: assumed. */
+/** File descriptors that this process or a member needs without any clients. Source: assumed. */
 const OWN_FILES = 100;
 
-/** Members inherit the limit, and one without a free descriptor accepts connections but never answers. */
+/**
+ * Checks the open file limit. Members inherit it, and a member that runs out of descriptors accepts connections but
+ * never responds.
+ */
 export function assertOpenFilesSuffice(generators: number): void {
-  // Node.js has no getrlimit. `unlimited` is no number, and so is never too low.
+  // Node.js has no getrlimit. `unlimited` parses as NaN, which passes the check below.
   const limit = parseInt(spawnSync('/bin/sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).stdout);
-  // One more process holds the watches.
+  // One extra process holds the watches.
   const needed = OWN_FILES + (generators + 1) * CONNECT_DEFAULTS.connections;
   if (!(limit < needed)) return;
   const fewer = generators > 1 ? ', or use fewer --generators' : '';

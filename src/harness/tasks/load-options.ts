@@ -1,4 +1,4 @@
-/** Options of every command that drives load, and the steps that those commands share. */
+/** Options and steps shared by all commands that run workloads. */
 import { realpathSync } from 'node:fs';
 import { OperationError } from '../../common/base/errors.ts';
 import { capacityFacts, objectsOf } from '../capacity/index.ts';
@@ -72,7 +72,7 @@ import { PEER_OPTIONS, TARGET_OPTIONS } from './target-options.ts';
 import { statedCluster, without, type YOUR_CLUSTER } from './your-cluster.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
-/** The commands always store their runs; the API only if `output` is given. */
+/** Workload options. `output` is optional because the API, unlike the commands, stores runs only on request. */
 export type LoadArguments<Table extends OptionTable = typeof LOAD_OPTIONS & typeof YOUR_CLUSTER> = Omit<
   Values<Table>,
   'output'
@@ -109,7 +109,7 @@ export const LOAD_OPTIONS = {
   ...TARGET_OPTIONS,
 };
 
-/** A running cluster has its own database, certificates and network. */
+/** Drops or rejects options that do not apply to the target. A running cluster has its own database, certificates and network. */
 export function forTarget<Arguments extends LoadArguments>(given: Arguments, context: TaskContext): Arguments {
   if (given.endpoints === undefined) return forStartedMembers(given, context);
   const args = without(given, ['snapshot', 'tls', 'linkRttMs'], context, (flag) => {
@@ -122,10 +122,10 @@ export function forTarget<Arguments extends LoadArguments>(given: Arguments, con
   return without(args, ['databaseBytes'], context, () => refusal);
 }
 
-/** A smaller preload fits into etcd's default quota of 2 GiB together with a load, even at twice its size on disk. */
+/** Below this size, a preload and its workload fit in etcd's default 2 GiB quota, even if the preload doubles in size on disk. */
 const LARGE_PRELOAD_BYTES = 512 * 1024 ** 2;
 
-/** The members with the flags that the profile needs. Throws UsageError if those set too small a quota. */
+/** Adds the member flags that the profile needs. Throws UsageError if the flags set too small a quota. */
 export function specFor(
   profile: Profile,
   spec: StartedSpec,
@@ -141,7 +141,7 @@ export function specFor(
   return { ...spec, flags, isQuotaRaised };
 }
 
-/** Starts the target, warms up members that are new, and adds the neighbour. */
+/** Starts the target, warms up new members, and attaches the noisy neighbor, if any. */
 async function startTargetFor(
   profile: Profile,
   given: TargetSpec,
@@ -160,7 +160,7 @@ async function startTargetFor(
   const members = target.members.map(({ name, clientUrl, pid, dataDir }) => ({ name, clientUrl, pid, dataDir }));
   log.info('target is ready', { kind, version, members, settings });
   if (spec.kind === 'endpoints') return target;
-  // etcd needs no warm-up, which would take the free pages of the backup.
+  // Real etcd needs no warm-up, and a warm-up would consume the backup's free pages.
   if (backup === undefined || kind === 'bundled') {
     progress.update({ phase: 'warming up the members', elapsedS: 0 });
     const failure = await warmUp(target, { clock, signal, warmUpS });
@@ -177,7 +177,7 @@ async function startTargetFor(
   return besideNeighbour({ ...target, ...conditions }, args);
 }
 
-/** Undefined without a backup. */
+/** Times the restore, startup, compaction and defragmentation of the backup. Undefined without a backup. */
 async function upkeepFor(
   profile: Profile,
   spec: TargetSpec,
@@ -199,7 +199,7 @@ async function fill(target: Target, sizeBytes: number, { clock, signal, progress
   log.info('filled the database', { sizeBytes, tookS: elapsedS() });
 }
 
-/** Prepares what every load needs from its options: the metrics endpoint, and the binary of `--etcd VERSION`. */
+/** Runs `task` with the setup that every workload needs: the metrics endpoint, and the binary for `--etcd VERSION`. */
 export function withLoadSetup<Arguments extends LoadArguments, Outcome>(
   args: Arguments,
   context: TaskContext,
@@ -223,20 +223,23 @@ export function publishRequests(
 
 interface Load extends Pick<RunProfileOptions, 'profile' | 'prefix' | 'remote'> {
   readonly spec: TargetSpec;
-  /** They are in the plan of the progress. */
+  /** This workload's steps, which must already be in the progress plan. */
   readonly steps: LoadSteps;
   readonly facts: Facts;
-  /** The sizing of the cluster that the options describe. The run's own sizing covers it. */
+  /** The sizing of the cluster described by the options. The run's own sizing is at least as large. */
   readonly described?: Sizing | undefined;
-  /** The sizing of --plan, which replaces that of members that were started for the run. */
+  /** The sizing from --plan. It replaces the run's own sizing if etcdmark started the members. */
   readonly planned?: Sizing | undefined;
   readonly disk?: Probe | undefined;
-  /** If an earlier load on the same backup and disk has timed it. */
+  /** Maintenance timings from an earlier workload on the same backup and disk. */
   readonly upkeep?: Upkeep | undefined;
   readonly findKnee?: ((options: MeasureRunOptions) => Promise<Knee | undefined>) | undefined;
 }
 
-/** The CPU suite runs while no member that was started here does, so that a wasteful etcd cannot pass for a slow machine. */
+/**
+ * Measures one workload. The CPU suite runs before the members start and after they stop, so that a CPU-hungry etcd is
+ * not mistaken for a slow host.
+ */
 export async function measureLoad(load: Load, args: LoadArguments, context: TaskContext): Promise<Run> {
   const { timeCpu = timeCpuSuite, signal } = context;
   context.progress.begin(load.steps.start);
@@ -247,7 +250,7 @@ export async function measureLoad(load: Load, args: LoadArguments, context: Task
   return { ...run, cpuSuite: { p50Ms: (before.p50Ms + after.p50Ms) / 2, before, after } };
 }
 
-/** Each load gets a new cluster, so that keys, history and leader of the last one do not affect it. */
+/** Starts a new cluster for each workload, so that the previous workload's keys, history and leader cannot affect it. */
 async function loadNewTarget(
   { spec, steps, facts, described, planned, disk, findKnee, upkeep: known, ...load }: Load,
   args: LoadArguments,
@@ -284,7 +287,7 @@ async function loadNewTarget(
     if (steps.fill) progress.begin(steps.fill);
     await fill(target, databaseBytes, context);
     const knee = await findKnee?.({ ...options, target });
-    // The search has compacted the history.
+    // The search compacted the history, so restore or refill the database.
     if (knee !== undefined && !signal.aborted) {
       if (upkeep !== undefined) target = await target.stop().then(start);
       await fill(target, databaseBytes, context);
@@ -303,7 +306,7 @@ async function loadNewTarget(
       leaveKeys: isStartedHere,
       onPartial: args.output === undefined ? undefined : partialRunWriter(args.output, (text) => progress.note(text)),
     });
-    // A shorter run stands for the same load, so only its rate counts.
+    // A shortened run represents the same workload, so apply only the rate scale.
     const profile = fitProfile(load.profile, { rateScale: args.rateScale });
     const warnings = [
       ...(run.warnings ?? []),
@@ -329,13 +332,16 @@ function fewerJobs(profile: Profile, durationS = Infinity): Warning[] {
   return durationS < leastS ? [{ code: 'fewer-jobs', text }] : [];
 }
 
-/** The shipped profiles have housekeeping that is rarer than a short run, on purpose. */
+/**
+ * Warns about sources that sent no requests. Built-in profiles are exempt, because their housekeeping is deliberately
+ * rarer than a short run.
+ */
 function silentSources(profile: Profile, args: LoadArguments): Warning[] {
   const text = profileNames().includes(profile.name) ? undefined : silentSourcesText({ ...args, profile });
   return text === undefined ? [] : [{ code: 'silent-source', text }];
 }
 
-/** After a volume ran full, errors and slow answers say nothing about the target. */
+/** Throws if a volume filled up, because errors and latencies after that say nothing about the target. */
 export function assertSpaceLasted(runs: readonly Run[]): void {
   const [full] = runs.flatMap((run) => fullVolumeText(run) ?? []);
   if (full !== undefined) throw new OperationError(full);

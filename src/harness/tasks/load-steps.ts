@@ -1,4 +1,4 @@
-/** The steps of a load, with about how long each takes. The times are assumed, from runs on two CPUs. */
+/** The progress steps of a workload, with estimated durations. The estimates are assumed, based on runs on two CPUs. */
 import { backupPassS } from '../backup/pace.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import type { Step } from '../results/progress.ts';
@@ -6,9 +6,9 @@ import type { Profile } from '../workload/index.ts';
 import { lengthS } from './knee.ts';
 import type { WithBackup } from './started-members.ts';
 
-/** With the warm-up. */
+/** Cluster startup, including the warm-up. */
 const START_S = 7;
-/** The generators start before a load, and the audit follows it. */
+/** Overhead of starting the load generators and running the final consistency check. */
 export const AROUND_LOAD_S = 2;
 const FILL_BYTES_PER_S = 20 * 1024 ** 2;
 
@@ -24,7 +24,7 @@ interface LoadSize extends WithBackup {
   readonly databaseBytes: number | undefined;
 }
 
-/** `name` tells this load from the others of the job. */
+/** Builds a workload's steps. `name` distinguishes it from the command's other workloads. */
 export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size: LoadSize): LoadSteps {
   const { durationS, databaseBytes = 0, backup } = size;
   const members = spec.kind === 'endpoints' ? 0 : spec.members;
@@ -43,7 +43,7 @@ export function loadSteps(name: string, profile: Profile, spec: TargetSpec, size
   };
 }
 
-/** `search`: for the highest rate. */
+/** The steps in execution order. `search` is the optional max throughput search. */
 export function inOrder({ start, fill, load }: LoadSteps, search?: Step): Step[] {
   return [start, fill, search, load].filter((step) => step !== undefined);
 }

@@ -1,4 +1,4 @@
-/** Sends the load of a profile, and has the run judged. */
+/** Runs a workload and builds the judged result. */
 import { definedOf } from '../../common/base/defined.ts';
 import { runResult } from '../assemble/run.ts';
 import { fullVolume } from '../cluster/index.ts';
@@ -17,7 +17,7 @@ import type { RunParts } from '../runner/summarize.ts';
 import { saturationEvidence } from '../wording/load.ts';
 import { fitProfile } from '../workload/index.ts';
 
-/** What a Run document holds beside the measurement. */
+/** Run options, plus the metadata that the Run document stores with the measurement. */
 export interface MeasureRunOptions extends RunProfileOptions {
   /** The command line, without passwords. */
   readonly command: string;
@@ -25,11 +25,11 @@ export interface MeasureRunOptions extends RunProfileOptions {
   readonly facts: Facts;
   readonly disk?: Probe | undefined;
   readonly knee?: Knee | undefined;
-  /** Gets the Run so far, every minute. */
+  /** Called every minute with the partial Run. */
   readonly onPartial?: ((run: Run) => Promise<void>) | undefined;
 }
 
-/** Runs a profile and returns the whole Run document, with verdict and advice. */
+/** Runs a profile and returns the complete Run document, with verdict and recommendations. */
 export async function measureRun(options: MeasureRunOptions): Promise<Run> {
   const { clock, onPartial } = options;
   const startedAt = new Date(clock.wallMs()).toISOString();

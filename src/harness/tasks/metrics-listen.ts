@@ -6,11 +6,11 @@ import { LiveMetrics } from '../report/live-metrics.ts';
 import type { TaskContext } from './context.ts';
 import { option, type Kind } from './options.ts';
 
-/** The scrape interval of Prometheus' example configuration. With a longer one, the end of a run is not scraped. */
+/** The scrape interval in Prometheus' example configuration. With a longer interval, the end of a run is not scraped. */
 const MAX_FINAL_WAIT_MS = 15_000;
 
 export interface ListenAddress {
-  /** As typed, so an IPv6 address has its brackets. */
+  /** The host as the user wrote it, including the brackets of an IPv6 address. */
   readonly host: string;
   readonly port: number;
 }
@@ -38,7 +38,7 @@ const LISTEN_ERRORS: Readonly<Partial<Record<string, string>>> = {
   EADDRNOTAVAIL: 'this host has no such address: use a local address, such as 127.0.0.1',
 };
 
-/** Throws OperationError before `task` starts if the address cannot be used. */
+/** Serves live metrics while `task` runs. Throws OperationError before it starts if the address cannot be used. */
 export async function withLiveMetrics<Outcome>(
   address: ListenAddress | undefined,
   context: TaskContext,
@@ -51,7 +51,7 @@ export async function withLiveMetrics<Outcome>(
   let onScrape = (): void => undefined;
   const scrape = (): string => {
     scrapedAtMs = [...scrapedAtMs.slice(-1), clock.nowMs()];
-    // After the response has been written.
+    // Defer the callback until the response has been written.
     setImmediate(onScrape);
     return liveMetrics.text();
   };

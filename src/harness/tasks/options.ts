@@ -1,6 +1,6 @@
 /**
- * Options of the commands. Each option is declared once, with its flag, the kind of its value and its help text. Parsing,
- * checking, `--help` and the type that the command receives all follow from that declaration.
+ * Declarative command options. Each option is declared once, with its flag, value kind and help text. Parsing,
+ * validation, `--help` and the command's argument type are all derived from that declaration.
  */
 import { statSync } from 'node:fs';
 import { UsageError } from '../../common/base/errors.ts';
@@ -18,49 +18,55 @@ import {
 } from '../../common/base/units.ts';
 
 export interface Option<T = unknown> {
-  /** As it is typed: `--dry-run`. A positional argument has no dashes: `path`. */
+  /** The flag, such as `--dry-run`. A positional argument has no dashes: `path`. */
   readonly flag: string;
-  /** What `--help` shows for the value; undefined for an option without a value. `FILE` or `RUN` declares an input: see cli/inputs.ts. */
+  /** The value's placeholder in `--help`; undefined for a boolean flag. `FILE` or `RUN` marks an input: see cli/inputs.ts. */
   readonly placeholder?: string;
   readonly help: string;
-  /** As it would be typed. */
+  /** The default value in command-line syntax. */
   readonly defaultText?: string;
   readonly isList?: boolean;
-  /** Its variable and the top of `etcdmark.yaml` are for other commands; only this command's part of the file sets it. */
+  /**
+   * True if only the command's own section of `etcdmark.yaml` sets this option. The variable and the top-level key
+   * apply to other commands.
+   */
   readonly isUnshared?: boolean;
-  /** A positional argument that `etcdmark.yaml` and a variable can set too. */
+  /** True for a positional argument that can also be set in `etcdmark.yaml` or a variable. */
   readonly isSettable?: boolean;
   readonly isRequired?: boolean;
-  /** No error repeats a word that can be a part of its value. */
+  /** True if errors must not echo any argument that could be part of the value. */
   readonly isSecret?: boolean;
-  /** Whether a value in its variable or at the top of `etcdmark.yaml` is for another command's option of this name. */
+  /**
+   * True if a value from the variable or the top level of `etcdmark.yaml` is meant for another command's option of the
+   * same name.
+   */
   readonly isForOthers?: (text: string) => boolean;
-  /** `--help` shows `--no-color` instead of `--color`. */
+  /** If true, `--help` shows the negated flag: `--no-color` instead of `--color`. */
   readonly isOnByDefault?: boolean;
-  /** Neither `--help` nor the shell offers it. */
+  /** Hides the option from `--help` and shell completion. */
   readonly isHidden?: boolean;
   /** The heading in `--help`. */
   readonly group?: string;
   /** What the command writes to the path that this option names. */
   readonly writes?: 'file' | 'lines' | 'directory';
-  /** `texts` holds every value that was typed. Throws UsageError if one of them is wrong. */
+  /** Parses all values given for the option. Throws UsageError if any is invalid. */
   readonly read: (texts: readonly string[]) => T;
 }
 
 export type OptionTable = Readonly<Record<string, Option>>;
 
-/** What a command receives for its options. */
+/** The parsed values of an option table. */
 export type Values<Table extends OptionTable> = {
   readonly [Name in keyof Table]: Table[Name] extends Option<infer T> ? T : never;
 };
 
-/** One kind of value. `parse` throws UsageError with the flag, the text and an example that works. */
+/** A value type. `parse` throws a UsageError that has the flag, the invalid text and a valid example. */
 export interface Kind<T> {
   readonly placeholder: string;
   readonly parse: (text: string, flag: string) => T;
 }
 
-/** `--flag VALUE`, or a positional argument. Without a default the command receives undefined if it is not given. */
+/** Declares `--flag VALUE` or a positional argument. If it is omitted and has no default, its value is undefined. */
 export function option<T>(flag: string, kind: Kind<T>, help: string, defaultText: string): Option<T>;
 export function option<T>(flag: string, kind: Kind<T>, help: string): Option<T | undefined>;
 export function option<T>(
@@ -78,12 +84,12 @@ export function option<T>(
   };
 }
 
-/** `--flag A --flag B`, or any number of positional arguments. */
+/** Declares a repeatable flag (`--flag A --flag B`) or a variadic positional argument. */
 export function listOption<T>(flag: string, { placeholder, parse }: Kind<T>, help: string): Option<readonly T[]> {
   return { flag, placeholder, help, isList: true, read: (texts) => texts.map((text) => parse(text, flag)) };
 }
 
-/** `--flag` or `--no-flag`. */
+/** Declares a boolean flag: `--flag` or `--no-flag`. */
 export function toggle(flag: string, help: string, isOnByDefault = false): Option<boolean> {
   return {
     flag,
@@ -97,7 +103,7 @@ export function toggle(flag: string, help: string, isOnByDefault = false): Optio
   };
 }
 
-/** The command does not run without this argument. */
+/** Marks an argument as required. */
 export function required<T>(optional: Option<T | undefined>): Option<T> {
   return { ...optional, isRequired: true, read: (texts) => optional.read(texts)! };
 }
@@ -106,7 +112,7 @@ export function secret<T>(one: Option<T>): Option<T> {
   return { ...one, isSecret: true };
 }
 
-/** Lists the options under a heading of their own in `--help`. */
+/** Lists the options under their own heading in `--help`. */
 export function grouped<Table extends OptionTable>(group: string, table: Table): Table {
   return Object.fromEntries(Object.entries(table).map(([name, one]) => [name, { ...one, group }])) as unknown as Table;
 }
@@ -129,7 +135,7 @@ export function oneOf<const Choice extends string>(
   };
 }
 
-/** A quantity that `read` finds in the text and `isAllowed` accepts. `expected` follows "is not" in the error. */
+/** A numeric kind that is parsed by `read` and validated by `isAllowed`. `expected` follows "is not" in the error. */
 function quantity(
   placeholder: string,
   read: (text: string, flag: string) => number | undefined,
@@ -146,7 +152,7 @@ function quantity(
   };
 }
 
-/** With `bareUnit`, a number needs no unit, and the result is in this one. */
+/** A parser for a dimension. If `bareUnit` is set, it is both the default unit and the unit of the result. */
 function of(dimension: Dimension, bareUnit?: string): (text: string, flag: string) => number | undefined {
   return (value, flag) =>
     bareUnit === undefined ? parseQuantity(value, dimension, flag) : parseInUnit(value, dimension, bareUnit, flag);
@@ -175,14 +181,14 @@ export const confidence = quantity(
   (share) => share >= 0.5 && share < 1,
   'at least 0.5 and below 1, such as 0.99',
 );
-/** `10/min`, per second. */
+/** A rate such as `10/min`, converted to a rate per second. */
 export const rate = quantity(
   'N/min',
   of(RATE_PER_S),
   isAny,
   'a rate: write a number and /s, /min, /h or /day, such as 10/min',
 );
-/** `15s`, `2m` or `1h30m`, in seconds. */
+/** A duration such as `15s`, `2m` or `1h30m`, converted to seconds. */
 export const seconds = quantity(
   'DURATION',
   (value, flag) => (parseQuantity(value, DURATION_MS, flag) ?? 0) / 1_000,
@@ -190,7 +196,7 @@ export const seconds = quantity(
   'a duration: write a number with a unit, such as 30s or 5m',
 );
 
-/** How long to measure. */
+/** A measurement duration, checked against the input limit. */
 export const measuredSeconds: Kind<number> = {
   ...seconds,
   parse: (value, flag) => {
@@ -210,7 +216,7 @@ export const existingDirectory: Kind<string> = {
   },
 };
 
-/** The flags of those options that have a value, in the order of `names`. An empty list has none, nor has a toggle that is off. */
+/** The flags of the named options that are set, in order. Empty lists and false toggles count as unset. */
 export function givenFlags<Name extends string>(
   table: Readonly<Record<NoInfer<Name>, Option>>,
   args: Partial<Record<NoInfer<Name>, unknown>>,
@@ -224,7 +230,7 @@ export function isPositional({ flag }: Option): boolean {
   return !flag.startsWith('-');
 }
 
-/** `a, b or c`. */
+/** Formats choices as `a, b or c`. */
 export function oneOfText(choices: readonly string[]): string {
   return choices.length < 2 ? choices.join('') : `${choices.slice(0, -1).join(', ')} or ${choices.at(-1)}`;
 }

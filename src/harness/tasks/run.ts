@@ -1,4 +1,4 @@
-/** Drives one workload profile against a target. */
+/** Runs one workload against a target. */
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
@@ -30,9 +30,9 @@ import { peerFacts, targetSpec } from './target-options.ts';
 import { STEADY_PROFILE } from '../profiles/load.ts';
 import { profilesOf, YOUR_CLUSTER } from './your-cluster.ts';
 
-/** For a search with a profile that has no limit for its response time. */
+/** The SLO for --find-knee if the profile has no latency threshold. */
 const DEFAULT_SLO = 'p99<50ms';
-/** Measured time of each trial when --find-knee searches. */
+/** The default measured time of each --find-knee trial. */
 const KNEE_TRIAL_S = 10;
 
 const keyPrefix: Kind<string> = {
@@ -74,7 +74,7 @@ export const RUN_OPTIONS = {
 
 export type RunArguments = LoadArguments<typeof RUN_OPTIONS>;
 
-/** What to send, and where. Throws UsageError if the options contradict each other. */
+/** Resolves the workload and the target. Throws UsageError if the options conflict. */
 export function loadOf(
   args: RunArguments,
   context: TaskContext,
@@ -163,14 +163,17 @@ function kneeSearch(
   return { step, find };
 }
 
-/** A profile that is typed after `run` is the test. Only one in the settings is a part of the user's cluster. */
+/**
+ * The sizing of the user's cluster. A profile on the command line is only the test workload; a profile from the
+ * settings describes the cluster.
+ */
 function sizingOfCluster(profile: Profile, args: RunArguments, { presetFlags = [] }: TaskContext): Sizing | undefined {
   const databaseBytes = args.backup?.bytes ?? args.databaseBytes;
   const described = { ...args, databaseBytes, profile: presetFlags.includes('--profile') ? args.profile : [] };
   return describedSizing(described, [profile]);
 }
 
-/** Throws OperationError unless every host or pod can send load. */
+/** Starts the remote load generators. Throws OperationError if any host or pod fails. */
 async function startGeneratorHosts(args: RunArguments, context: TaskContext): Promise<StartedAgents> {
   context.progress.update({ phase: 'starting load generators', elapsedS: 0 });
   const started = args.kubernetes

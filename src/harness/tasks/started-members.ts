@@ -1,4 +1,4 @@
-/** What --snapshot, --tls and --link-rtt-ms need from the other options. The same for `run`, `assess` and `gate`. */
+/** Validation and setup for --snapshot, --tls and --link-rtt-ms, shared by `run`, `assess` and `gate`. */
 import { UsageError } from '../../common/base/errors.ts';
 import { assertRestorable, withBackup, type Backup } from '../backup/for-load.ts';
 import { filePassS } from '../backup/pace.ts';
@@ -11,12 +11,12 @@ import { without, type ClusterArguments } from './your-cluster.ts';
 
 type MemberArguments = Values<typeof MEMBER_OPTIONS> & ClusterArguments;
 
-/** The backup of --snapshot, once it is checked. `databaseBytes` is then its size. */
+/** Holds the verified --snapshot backup. If it is set, `databaseBytes` is its size. */
 export interface WithBackup {
   readonly backup?: Backup | undefined;
 }
 
-/** A backup has its own size, and links their own round trip. */
+/** Resolves conflicting options: a backup determines the database size, and simulated links determine the peer RTT. */
 export function forStartedMembers<Arguments extends MemberArguments>(
   given: Arguments,
   context: TaskContext,
@@ -36,7 +36,7 @@ export function forStartedMembers<Arguments extends MemberArguments>(
   return without(args, ['peerRttMs'], context, () => refusal);
 }
 
-/** Checks the backup, if there is one. A compressed one is unpacked into `dataRoot` until `use` has ended. */
+/** Verifies the backup, if any, and calls `use`. A compressed backup stays unpacked in `dataRoot` until `use` settles. */
 export function withSnapshot<Arguments extends MemberArguments, Outcome>(
   args: Arguments,
   dataRoot: string | undefined,
@@ -50,7 +50,10 @@ export function withSnapshot<Arguments extends MemberArguments, Outcome>(
   );
 }
 
-/** Throws if the members, with all their flags, cannot have these links or this backup. `moreMembers`: how to ask for them. */
+/**
+ * Throws if the members' configuration is incompatible with the simulated links or the backup. `moreMembers` is the
+ * syntax to suggest for adding members.
+ */
 export async function assertStartable(spec: StartedSpec, { backup }: WithBackup, moreMembers: string): Promise<void> {
   const { members, linkRttMs = 0, flags = [] } = spec;
   if (linkRttMs > 0 && members === 1) {

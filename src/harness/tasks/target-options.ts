@@ -1,4 +1,4 @@
-/** Options that say which etcd a command uses, and what is known of the network between its members. */
+/** Options that select the target etcd and describe the network between its members. */
 import { posix } from 'node:path';
 import { UsageError } from '../../common/base/errors.ts';
 import { splitAddresses } from '../../common/base/units.ts';
@@ -25,12 +25,12 @@ import {
 import { RELEASES_OPTION } from './released-etcd.ts';
 import { definedOf } from '../../common/base/defined.ts';
 
-/** Three members tolerate the loss of one, as Kubernetes control planes do. */
+/** Three members tolerate one failure, and are the usual size of a Kubernetes control plane. */
 export const DEFAULT_MEMBERS = 3;
-/** etcd recommends at most seven members. Nine show why. */
+/** etcd recommends at most seven members. Up to nine are allowed, so that users can measure why. */
 export const memberCount = wholeNumber(1, 9);
 
-/** How to reach a running cluster, as etcdctl's options of the same names. */
+/** Connection options for a running cluster. The names match etcdctl's. */
 export const CONNECTION_OPTIONS = {
   endpoints: option('--endpoints', text('HOST:PORT,...'), 'Client endpoints of a running cluster'),
   cacert: option('--cacert', text('FILE'), 'CA certificate to verify the endpoints'),
@@ -46,7 +46,7 @@ export const CONNECTION_OPTIONS = {
   etcdPrefix: option('--etcd-prefix', text('PREFIX'), 'Kubernetes key prefix (default: detected)'),
 };
 
-/** The same for commands that `clusterSettings` gives a default. */
+/** `CONNECTION_OPTIONS` for commands that default to the local etcd; see `clusterSettings`. */
 export const CLUSTER_OPTIONS = {
   ...CONNECTION_OPTIONS,
   endpoints: option(
@@ -56,7 +56,7 @@ export const CLUSTER_OPTIONS = {
   ),
 };
 
-/** How started members become like those of production. Also for the sides of a gate. */
+/** Options that make started members resemble production. They also apply to a gate's baseline and candidate. */
 export const MEMBER_OPTIONS = {
   snapshot: option(
     '--snapshot',
@@ -67,7 +67,7 @@ export const MEMBER_OPTIONS = {
   linkRttMs: option('--link-rtt-ms', milliseconds, 'Simulate this RTT between the started members, in ms'),
 };
 
-/** The part of a target that these options give. */
+/** The target settings that follow from `MEMBER_OPTIONS`. */
 export function memberSpec({
   snapshot,
   tls,
@@ -99,7 +99,7 @@ export const TARGET_OPTIONS = grouped('Target (default: a temporary cluster of t
   ...MEMBER_OPTIONS,
 });
 
-/** Reads the ETCDCTL_* variables too. Throws UsageError if the options contradict each other. */
+/** Builds the target from the options and the ETCDCTL_* variables. Throws UsageError if the options conflict. */
 export function targetSpec(args: Values<typeof TARGET_OPTIONS>, { env }: TaskContext): TargetSpec {
   const { etcd, endpoints, members, dataRoot, diskModel, etcdFlag } = args;
   if (etcd !== undefined && endpoints !== undefined) {
@@ -125,7 +125,7 @@ export function targetSpec(args: Values<typeof TARGET_OPTIONS>, { env }: TaskCon
   return { kind: 'bundled', ...shared, ...definedOf({ diskModel }) };
 }
 
-/** What was typed, and the ETCDCTL_* variables for the rest. */
+/** Connection settings from the options, falling back to the ETCDCTL_* variables. */
 export function connectionSettings(
   args: Values<typeof CONNECTION_OPTIONS>,
   env: TaskContext['env'],
@@ -144,7 +144,7 @@ export function connectionSettings(
   return { ...settingsFromEnvironment(env), ...typed };
 }
 
-/** Ports for metrics seldom use TLS, even if the client port does. */
+/** Defaults to plain HTTP, because metrics ports rarely use TLS even if the client port does. */
 function metricsUrl(address: string): string {
   const url = (address.includes('://') ? address : `http://${address}`).replace(/(:\d+)(\/metrics)?\/?$/, '$1');
   if (/^https?:\/\/[^/@]+:\d+$/.test(url) && URL.canParse(url)) return url;
@@ -152,8 +152,8 @@ function metricsUrl(address: string): string {
 }
 
 /**
- * As `connectionSettings`. If no endpoint is given, the etcd of this machine is used, with the certificates that its installation has
- * for that.
+ * Like `connectionSettings`, but without endpoints it uses the etcd on this host, with the client certificates from its
+ * installation.
  */
 export function clusterSettings(
   args: Values<typeof CLUSTER_OPTIONS>,
@@ -173,7 +173,7 @@ export const PEER_OPTIONS = {
   peer,
 };
 
-/** The longest round trip between members: as given, or measured from here. Empty if neither option is given. */
+/** The highest peer RTT, from a flag or measured from this host. Empty if no such option is set. */
 export async function peerFacts(
   { peerRttMs, peer: addresses, linkRttMs }: Values<typeof PEER_OPTIONS> & Partial<Values<typeof MEMBER_OPTIONS>>,
   { clock, signal }: TaskContext,

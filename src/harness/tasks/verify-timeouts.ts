@@ -1,4 +1,4 @@
-/** Tries the present and the recommended timeouts, each on a bundled cluster. */
+/** Tests the current and the recommended timeouts, each on its own bundled cluster. */
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import type { TriedTimeouts } from '../results/documents.ts';
 import type { TaskContext } from './context.ts';
 import { makeOwnFolder } from '../host/own-folder.ts';
 
-/** Both clusters get the round trip between the members, and the disk that was measured. */
+/** Both clusters simulate the run's peer RTT and its measured disk. */
 export async function verifyTimeouts(
   run: Run,
   recommendations: readonly Recommendation[],

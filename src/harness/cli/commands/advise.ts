@@ -1,4 +1,4 @@
-/** `etcdmark advise`: gives advice on a stored run again, with facts that were unknown when it was measured. */
+/** `etcdmark advise`: recomputes the recommendations for a stored run, using facts that were unknown when it was measured. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { missingSizing } from '../../capacity/index.ts';
@@ -70,7 +70,7 @@ export const adviseCommand = defineCommand({
       const snippets = snippetsOf(adviceOf(runs));
       context.stdout.write(snippetText(snippets, args.format));
       if (args.format === 'flags' && snippets.warning) context.stderr.write(`etcdmark: ${snippets.warning}\n`);
-      // No setting repairs a disk.
+      // No setting can fix a failing disk, so append the finding as a comment.
       const fault = findings.find(({ code, severity }) => code.startsWith('disk-') && severity === 'critical');
       if (fault !== undefined) context.stdout.write(`# ${`${fault.title}. ${fault.text}`.replace(/\s+/g, ' ')}\n`);
       return EXIT.done;

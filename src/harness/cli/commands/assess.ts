@@ -1,4 +1,4 @@
-/** `etcdmark assess`: probes the disk, drives the most demanding profiles against a target, and writes one report. */
+/** `etcdmark assess`: probes the disk, runs the most demanding workloads against a target, and writes one report. */
 import { dirname } from 'node:path';
 import { EXIT } from '../../../common/platform/process.ts';
 import { markInterrupted } from '../../assemble/probe.ts';
@@ -41,7 +41,7 @@ export const assessCommand = defineCommand({
     let soFar: ResultOf<'assessment'> | undefined;
     const keep = async (assessment: ResultOf<'assessment'>): Promise<void> => {
       await keeper.end(disk === undefined ? [] : [disk]);
-      // Printed before it is stored, because the disk may be full by now.
+      // Print before storing, because the disk may be full by now.
       await print(assessment, args, context, extentOf(args));
       let directory: string | undefined;
       await context.tryOutput(async () => {
@@ -65,7 +65,7 @@ export const assessCommand = defineCommand({
     };
     const assessment = await assessTask(args, context, listeners).catch(async (error: unknown) => {
       await (soFar ? keep(soFar) : disk ? keepProbe(disk) : keeper.end([]));
-      // As an error, the interruption would say that nothing was measured.
+      // If partial results exist, do not rethrow an interruption: its message says that nothing was measured.
       if (!signal.aborted || error !== signal.reason || (soFar ?? disk) === undefined) throw error;
     });
     if (!assessment) return EXIT.interrupted;

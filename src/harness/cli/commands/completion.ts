@@ -1,4 +1,4 @@
-/** `etcdmark completion`: prints a script with which bash or zsh completes commands, options and their values. */
+/** `etcdmark completion`: prints a bash or zsh script that completes commands, options and values. */
 import { DISK_MODELS } from '../../../common/disk-models/index.ts';
 import { EXIT, type CliContext } from '../../../common/platform/process.ts';
 import { profileNames } from '../../runner/index.ts';
@@ -19,13 +19,13 @@ export const completionCommand = defineCommand({
   ],
   options: { shell: required(option('shell', oneOf(['bash', 'zsh']), 'bash or zsh')) },
   run: async ({ shell }, { stdout }) => {
-    // yargs reads the shell from the environment when it is made.
+    // yargs detects the shell from the environment when the instance is created.
     const { env } = process;
     process.env = { SHELL: shell };
     const program = newYargs().completion();
     process.env = env;
     await program.parseAsync(['completion'], {}, (_error, _values, script) => {
-      // For bash: words behind the cursor do not count, and after `--flag=` the current word is the equals sign.
+      // Patch the bash script to ignore words after the cursor, and to handle `--flag=`, where the current word is the equals sign.
       stdout.write(
         script.replace('COMP_WORDS[@]', 'COMP_WORDS[@]:0:COMP_CWORD+1').replace('"${cur_word}"', '"${cur_word#=}"'),
       );
@@ -34,16 +34,16 @@ export const completionCommand = defineCommand({
   },
 });
 
-/** The answer to the script, which starts the program at each Tab. `words` are those after the program's name. */
+/** The reply to the completion script, which runs the program on each Tab. `words` excludes the program name. */
 export function completions(words: readonly string[], commands: readonly Command[], env: CliContext['env']): string {
-  // Only the script for zsh exports this variable. It expects `word:description`.
+  // Only the zsh script exports this variable. zsh expects `word:description` lines.
   const isZsh = env['COMP_CWORD'] !== undefined;
   return offers(isZsh ? words.slice(0, Number(env['COMP_CWORD'])) : words, commands)
     .map(([word, ...help]) => (isZsh ? [word.replaceAll(':', '\\:'), ...help].join(':') : word))
     .join('\n');
 }
 
-/** What the last word can become. Without an offer, the shell completes files. */
+/** Completion candidates for the last word. If there are none, the shell completes file names. */
 function offers(words: readonly string[], commands: readonly Command[]): [word: string, help?: string][] {
   const named = commands.find(({ name }) => name === words[0]);
   if (named === undefined || words.length === 1) return commands.map(({ name, summary }) => [name, summary]);
@@ -64,7 +64,7 @@ function offers(words: readonly string[], commands: readonly Command[]): [word: 
   );
 }
 
-/** The values that an option can have; empty if they are files or anything else. */
+/** The known values of an option. Empty for files and free-form values. */
 function choicesOf({ placeholder = '' }: Option): readonly string[] {
   if (placeholder === 'PROFILE') return profileNames();
   if (placeholder.startsWith('MODEL')) return DISK_MODELS.map(({ name }) => name);

@@ -58,7 +58,7 @@ export const reportCommand = defineCommand({
       throw new UsageError('missing argument: etcdmark report <run...> (a result directory or JSON file)');
     const output = json ? undefined : args.output;
     const result = await resultAt(paths, (warning) => context.stderr.write(`etcdmark: ${warning}\n`));
-    // A setting is for all commands, and must not turn the page of `report RUN > page.html` into text.
+    // `details` in the settings applies to all commands, and must not switch `report RUN > page.html` to text.
     const details = args.details && !context.presetFlags?.includes('--details');
     const isRead = context.stdout.isTTY || details || (args.report ?? args.junit ?? args.markdown) !== undefined;
     const format = args.format ?? (output === undefined && isRead ? 'text' : 'html');

@@ -1,4 +1,4 @@
-/** `etcdmark run`: drives one workload profile against a target and stores the result. */
+/** `etcdmark run`: runs one workload against a target and stores the result. */
 import { splitList } from '../../../common/base/units.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { fullVolumeText } from '../../results/run/index.ts';
@@ -55,7 +55,7 @@ export const runCommand = defineCommand({
     const models = args.diskModel === undefined ? [] : splitList(args.diskModel);
     const result = models.length > 1 ? await compareDisks(models, args, context) : await runTask(args, context);
     const runs = runsIn(result);
-    // Printed before it is stored, because the disk may be full by now.
+    // Print before storing, because the disk may be full by now.
     if (args.json || runs.every((run) => fullVolumeText(run) === undefined))
       await print(result, args, context, extentOf(args));
     if (!args.json) stdout.write('\n');

@@ -1,8 +1,8 @@
-/** Findings and recommendations, as results store them. */
+/** Schemas of stored findings and recommendations. */
 import { z } from 'zod';
 import { storedObject } from './stored-object.ts';
 
-/** One observed fact in words, with the figure it is about and the figure's path in the Run (`disk.walFsyncMs.p99`), if any. */
+/** One observation as text, optionally with its value and the metric's path in the Run (`disk.walFsyncMs.p99`). */
 export const EvidenceSchema = storedObject({
   text: z.string(),
   metric: z.string().optional(),
@@ -13,7 +13,7 @@ export type Evidence = z.infer<typeof EvidenceSchema>;
 
 export const SEVERITIES = ['critical', 'warning', 'unknown', 'info', 'good'] as const;
 
-/** What the figures mean. If the severity is `unknown`, `settle` says how to find out. */
+/** An interpretation of the measurements. If the severity is `unknown`, `settle` says how to resolve it. */
 export const FindingSchema = storedObject({
   code: z.string(),
   severity: z.enum(SEVERITIES),
@@ -28,13 +28,13 @@ export type Finding = z.infer<typeof FindingSchema>;
 
 const settingValue = z.union([z.number(), z.string()]);
 
-/** What the measurements call for, whatever is set now. `because` is a clause. */
+/** The value that the measurements require, regardless of the current setting. `because` is a clause. */
 const NeedSchema = storedObject({ value: z.number(), because: z.string() });
 export type Need = z.infer<typeof NeedSchema>;
 
 /**
- * Advice on one etcd setting. `current` is that of the measured members, and null if it could not be read. `recommended` is null only if `answer` is 'cannot tell';
- * `settle` then says how to find out.
+ * A recommendation for one etcd setting. `current` is the measured members' value, or null if it could not be read.
+ * `recommended` is null only if `answer` is 'cannot tell'; `settle` then says how to resolve that.
  */
 export const RecommendationSchema = storedObject({
   setting: z.string(),
@@ -48,7 +48,7 @@ export const RecommendationSchema = storedObject({
   /** The disadvantage of the recommended value, such as a slower failover. */
   cost: z.string().optional(),
   settle: z.string().optional(),
-  /** If the answer depends on something that was not measured: the value for each case. */
+  /** The recommended value for each case, if it depends on something that was not measured. */
   cases: z.array(storedObject({ when: z.string(), recommended: settingValue, cost: z.string().optional() })).optional(),
   source: z.string(),
 });

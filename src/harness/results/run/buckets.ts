@@ -1,16 +1,16 @@
-/** What a histogram of a member tells: only between which bounds a duration lies. */
+/** Calculations on a member's Prometheus histograms, which only bound each duration by its bucket. */
 import { sum } from '../stats/index.ts';
 import { emptyLatency, type Latency } from './latency.ts';
 
 /** A cumulative histogram, summed over its label sets. */
 export interface Buckets {
-  /** In ascending order; `leS` is the upper bound in seconds. */
+  /** Buckets in ascending order. `leS` is the upper bound in seconds. */
   readonly bounds: readonly { readonly leS: number; readonly count: number }[];
   readonly sumS: number;
   readonly count: number;
 }
 
-/** Keeps only the bounds that all parts have, because pasted metrics can lack some. */
+/** Sums histograms. Keeps only the bounds common to all of them, because pasted metrics can lack some. */
 export function addBuckets(all: readonly (Buckets | undefined)[]): Buckets {
   const parts = all.filter((part): part is Buckets => part !== undefined && part.count > 0);
   const bounds = (parts[0]?.bounds ?? []).map(({ leS }, i) => {
@@ -28,23 +28,23 @@ export function addBuckets(all: readonly (Buckets | undefined)[]): Buckets {
   };
 }
 
-/** A bound below the quantile: at least the share 1 − q took longer than this. */
+/** A lower bound for the quantile: at least a fraction 1 − q of the samples took longer. */
 export function quantileOverMs({ bounds, count }: Buckets, q: number): number {
   return 1_000 * (bounds.findLast((one) => one.count < q * count)?.leS ?? 0);
 }
 
-/** A bound above the quantile; undefined in the last bucket, and for an empty histogram. */
+/** An upper bound for the quantile. Undefined if it is in the +Inf bucket, or if the histogram is empty. */
 export function quantileUnderMs({ bounds, count }: Buckets, q: number): number | undefined {
   const leS = bounds.find((one) => one.count >= q * count)?.leS ?? Infinity;
   return count === 0 || leS === Infinity ? undefined : 1_000 * leS;
 }
 
-/** How many certainly took longer. */
+/** The number of samples known to have taken longer than `ms`. */
 export function countOver({ bounds, count }: Buckets, ms: number): number {
   return count - (bounds.find(({ leS }) => leS * 1_000 >= ms)?.count ?? count);
 }
 
-/** How long the longest took at least. If it is alone in its bucket, the sum can tell more than the bucket. */
+/** A lower bound for the longest sample. If that sample is alone in its bucket, the sum can give a tighter bound. */
 export function longestMs(buckets: Buckets): number {
   const below = buckets.bounds.filter(({ count }) => count < buckets.count);
   const othersS = sum(below.map(({ leS, count }, i) => leS * (count - (below[i - 1]?.count ?? 0))));
@@ -60,7 +60,7 @@ export function quantileMs(buckets: Buckets, q: number): number | undefined {
   let below = 0;
   for (const { leS, count } of buckets.bounds) {
     if (count >= rank) {
-      // The last bucket has no upper bound, so its lower bound is the best answer.
+      // The last bucket has no upper bound, so its lower bound is the best estimate.
       if (leS === Infinity) return lowerS * 1_000;
       const inside = count - below;
       return (lowerS + (leS - lowerS) * (inside === 0 ? 1 : (rank - below) / inside)) * 1_000;
@@ -71,7 +71,7 @@ export function quantileMs(buckets: Buckets, q: number): number | undefined {
   return lowerS * 1_000;
 }
 
-/** The histogram as a Run stores it: interpolated percentiles, and the buckets themselves. */
+/** Converts the histogram to a Latency, with interpolated percentiles and the original buckets. */
 export function latencyOfBuckets(buckets: Buckets): Latency {
   if (buckets.count === 0) return emptyLatency();
   const at = (q: number): number => quantileMs(buckets, q) ?? 0;

@@ -1,4 +1,4 @@
-/** The user's cluster, for which an answer holds. */
+/** The description of the user's cluster that a result applies to. */
 import { z } from 'zod';
 import { definedOf } from '../../../common/base/defined.ts';
 import { countOf, formatBytes, formatMs } from './figures.ts';
@@ -6,20 +6,23 @@ import { storedObject } from './stored-object.ts';
 
 const quantity = z.number().nonnegative().optional();
 
-/** Only what the user has stated. */
+/** Contains only values that the user specified, without defaults. */
 export const StatedClusterSchema = storedObject({
   nodes: quantity,
   pods: quantity,
   databaseBytes: quantity,
-  /** Those of the profiles, from --set. */
+  /** Profile parameters from --set. */
   parameters: z.record(z.string(), z.string()).optional(),
   peerRttMs: quantity,
-  /** The round trip and a usual sync. */
+  /** The minimum write latency: the peer RTT plus a typical fsync. */
   leastWriteMs: quantity,
 });
 export type StatedCluster = z.infer<typeof StatedClusterSchema>;
 
-/** The field of a result. The leader answers a write when a follower has synced it. Source: etcd documentation, "Performance". */
+/**
+ * Builds a result's `cluster` field. The leader acknowledges a write only after a follower has fsynced it. Source: etcd
+ * documentation, "Performance".
+ */
 export function clusterField(stated: StatedCluster = {}, syncMs?: number | null): { cluster?: StatedCluster } {
   const { peerRttMs } = stated;
   const leastWriteMs = peerRttMs === undefined ? undefined : peerRttMs + (syncMs ?? 0);
@@ -27,7 +30,7 @@ export function clusterField(stated: StatedCluster = {}, syncMs?: number | null)
   return Object.keys(cluster).length === 0 ? {} : { cluster };
 }
 
-/** `300 nodes, 9,000 pods, database size 4 GiB, jobs=500`. Undefined if none of these was stated. */
+/** Formats the cluster as `300 nodes, 9,000 pods, database size 4 GiB, jobs=500`. Undefined if none of these was specified. */
 export function clusterText({ nodes, pods, databaseBytes, parameters = {} }: StatedCluster = {}): string | undefined {
   const parts = [
     nodes && countOf(nodes, 'node'),
@@ -38,7 +41,7 @@ export function clusterText({ nodes, pods, databaseBytes, parameters = {} }: Sta
   return parts.filter(Boolean).join(', ') || undefined;
 }
 
-/** What an answer adds about the cluster; undefined if nothing was stated. */
+/** Sentences that state the cluster assumptions behind a verdict. Undefined if nothing was specified. */
 export function holdsForText(cluster: StatedCluster = {}): string | undefined {
   const { peerRttMs = 0, leastWriteMs } = cluster;
   const described = clusterText(cluster);

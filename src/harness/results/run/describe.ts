@@ -1,11 +1,11 @@
-/** The target and the time of a Run in words. */
+/** Formats a Run's target and start time, and notes about a running etcd. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import { countOf, formatMs, formatNumber } from './figures.ts';
 import { isMeasured } from './latency.ts';
 import type { Probe } from './probe.ts';
 import type { Run, MeasuredRun } from './run.ts';
 
-/** Names the target, and other machines that sent the load. The bundled cluster must never be mistaken for etcd. */
+/** Describes the target and any remote load generators. The bundled server must never be mistaken for etcd. */
 export function targetText(run: Run): string {
   const { kind, version, members, diskModel, tls } = run.target;
   const count =
@@ -36,7 +36,7 @@ export function formatInstant(iso: string): string {
   return `${day}, ${instantText(ms).slice(11, 19)} UTC`;
 }
 
-/** What a running etcd means for the probe, as clauses. */
+/** Describes how a running etcd affected the probe. Each item is an independent clause without final punctuation. */
 export function liveEtcdTexts({ liveEtcd }: Pick<Probe, 'liveEtcd'>): string[] {
   if (liveEtcd === undefined) return [];
   const { pid, evidence, pacedToPerS, walFsyncMs, unreadable } = liveEtcd;
@@ -50,7 +50,7 @@ export function liveEtcdTexts({ liveEtcd }: Pick<Probe, 'liveEtcd'>): string[] {
   ];
 }
 
-/** With fewer samples, the p99 is just the slowest sync. */
+/** With fewer samples, the p99 is just the slowest fsync. */
 const LEAST_SAMPLES_FOR_P99 = 100;
 
 function ownLatencyText(count: number, p99Ms: number): string {
@@ -58,7 +58,7 @@ function ownLatencyText(count: number, p99Ms: number): string {
   return `etcd's own WAL fsync p99 since it started is ${formatMs(p99Ms)} (${countOf(count, 'sample')})`;
 }
 
-/** Undefined if each member had a disk, or a model of one, to itself. */
+/** The number of members that shared one disk. Undefined if each had its own disk or disk model. */
 export function sharingMembers({ target }: MeasuredRun): number | undefined {
   return target.colocated === true && target.members > 1 && target.diskModel === undefined ? target.members : undefined;
 }

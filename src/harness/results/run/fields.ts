@@ -1,4 +1,4 @@
-/** What the schemas of documents are made of. */
+/** Building blocks for result schemas. */
 import { z } from 'zod';
 import { ANSWER, EnvironmentSchema } from './probe.ts';
 import { storedObject } from './stored-object.ts';
@@ -12,7 +12,7 @@ export const flag = z.boolean();
 export const instant = z.iso.datetime();
 export const texts = listOf(text);
 
-/** Read-only in its type alone: zod's `readonly` would freeze what a program has read. */
+/** A list that is read-only in its type only. zod's `readonly` would freeze the results that API callers read. */
 export function listOf<Item>(item: z.ZodType<Item>, minimum = 0): z.ZodType<readonly Item[]> {
   return z.array(item).min(minimum);
 }
@@ -31,7 +31,7 @@ export function documentOf<Kind extends string, Shape extends z.ZodRawShape>(
   return storedObject({ schemaVersion: z.literal(1), kind: z.literal(kind), ...ANSWER, ...shape });
 }
 
-/** When, where and how a document was measured. `partial`: it was cut short. */
+/** When, where and how a result was measured. `partial` is true if the measurement ended early. */
 export const MEASUREMENT = {
   startedAt: instant,
   durationS: number,

@@ -1,4 +1,4 @@
-/** Formats figures for people: at most three significant digits, always with a unit, the same in every locale. */
+/** Formats numbers for display: at most three significant digits, always with a unit, independent of the locale. */
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 
@@ -59,12 +59,12 @@ export function formatBytes(bytes: number): string {
   return `${formatNumber(value)} ${BYTE_UNITS[unit] ?? 'B'}`;
 }
 
-/** A share (0 to 1) in percent. */
+/** Formats a fraction (0 to 1) as a percentage. */
 export function formatShare(share: number): string {
   return `${formatNumber(share * 100)}%`;
 }
 
-/** A sentence, to stand inside another. */
+/** Lowercases the first letter, so that the sentence can be embedded in another. */
 export function clauseOf(sentence: string): string {
   return sentence.charAt(0).toLowerCase() + sentence.slice(1);
 }
@@ -73,13 +73,13 @@ export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** A value in the unit of its field or threshold. */
+/** Formats a value in the unit of its field or threshold. */
 export function formatQuantity(value: number, unit = ''): string {
   const format = { ms: formatMs, s: formatSeconds, bytes: formatBytes, '/s': formatRate, '': formatNumber };
   return Object.hasOwn(format, unit) ? format[unit as keyof typeof format](value) : `${formatNumber(value)} ${unit}`;
 }
 
-/** If rounding makes a figure equal to its limit, the text says on which side it is. */
+/** Formats a value, adding "just over" or "just under" if rounding makes it look equal to its limit. */
 export function besideLimit(figure: number, limit: number, format: (figure: number) => string): string {
   const text = format(figure);
   if (figure === limit || text !== format(limit)) return text;

@@ -1,10 +1,9 @@
 /**
- * The two stored documents: a Run is one load test, a Probe is one disk probe. Reports, gates and advice use nothing else, so a
- * stored Run can be reported on again without measuring.
+ * The two main stored documents: a Run is one load test, and a Probe is one disk probe. Reports, gates and
+ * recommendations use nothing else, so a stored Run can be rendered again without measuring.
  *
- * `serializeRun` validates and writes; the same Run always gives the same bytes. `parseRun` reads: it keeps fields that it does not
- * know, and refuses newer versions. Times are UTC, durations have their unit in their name, and `t` is
- * in seconds from the start.
+ * `serializeRun` validates and writes, and is deterministic. `parseRun` keeps unknown fields and rejects newer
+ * versions. Times are UTC, durations have their unit in their name, and `t` is in seconds from the start.
  */
 export { emptyLatency, isMeasured, slowestOf, type Latency } from './latency.ts';
 export { formatCheck, VERDICTS, worstFirst, worstVerdict } from './check.ts';

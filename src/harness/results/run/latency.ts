@@ -19,13 +19,13 @@ export const LatencySchema = storedObject({
   p999: quantity.nullable(),
   max: quantity.nullable(),
   mean: quantity.nullable(),
-  /** Standard deviation; absent for figures from a server's metrics. */
+  /** Standard deviation; absent if the distribution comes from a server's metrics. */
   stdDev: quantity.optional(),
   hdr: z.string().nullable(),
   buckets: z.array(storedObject({ leMs: quantity.nullable(), count: z.int().nonnegative() })).optional(),
-  /** From a shortened output of fio: the figures that it lacks are null. */
+  /** Set for abridged fio output. The missing statistics are null. */
   lacksFigures: z.boolean().optional(),
-  /** From a shortened output of fio: `count` is only a minimum. */
+  /** Set for abridged fio output. `count` is then only a lower bound. */
   isCountUnknown: z.boolean().optional(),
 }).superRefine((latency, context) => {
   const figures = FIGURES.map((name) => latency[name]);
@@ -44,7 +44,7 @@ const FIGURES = ['min', 'p50', 'p90', 'p99', 'p999', 'max', 'mean'] as const;
 
 export type Latency = z.infer<typeof LatencySchema>;
 
-/** A Latency with samples: its figures are numbers, not null. */
+/** A Latency with samples, whose statistics are therefore not null. */
 type MeasuredLatency = Latency & { readonly [Name in (typeof FIGURES)[number]]: number };
 
 /** A Latency without samples. */
@@ -52,12 +52,12 @@ export function emptyLatency(): Latency {
   return { count: 0, min: null, p50: null, p90: null, p99: null, p999: null, max: null, mean: null, hdr: null };
 }
 
-/** Whether the Latency has samples and all figures. */
+/** True if the Latency has samples and all statistics. */
 export function isMeasured(latency: Latency | undefined): latency is MeasuredLatency {
   return latency !== undefined && latency.count > 0 && latency.lacksFigures !== true;
 }
 
-/** The one with the highest p99. */
+/** The distribution with the highest p99. */
 export function slowestOf(latencies: readonly Latency[]): Latency {
   return latencies.reduce((a, b) => ((b.p99 ?? -1) > (a.p99 ?? -1) ? b : a), emptyLatency());
 }

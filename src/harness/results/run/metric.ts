@@ -6,9 +6,9 @@ import type { MeasuredRun } from './run.ts';
 type Figures = Pick<MeasuredRun, 'operations' | 'total'> & Partial<Pick<MeasuredRun, 'server'>>;
 
 /**
- * The figure at a path in the Run (`total.responseMs.p99`, `operations.create.errors`); undefined if it was not measured. Two
- * figures are calculated: `errorShare` is errors / scheduled requests, `completedShare` is completed / scheduled requests. The name
- * of a class may contain dots.
+ * The value at a path in the Run (`total.responseMs.p99`, `operations.create.errors`), or undefined if it was not
+ * measured. Two values are derived: `errorShare` is errors / scheduled requests, and `completedShare` is completed /
+ * scheduled requests. Request class names may contain dots.
  */
 export function figureAt(run: Figures, path: string): number | undefined {
   const names = namesOf(run, path);
@@ -19,7 +19,7 @@ export function figureAt(run: Figures, path: string): number | undefined {
     const scheduled = beside('scheduled');
     return part === undefined || scheduled === undefined || scheduled === 0 ? undefined : part / scheduled;
   }
-  // A figure of the disk is that of the worst member.
+  // For per-member metrics, use the worst member.
   const members = names[0] === 'server' ? (run.server?.members ?? []) : [];
   const ofMembers = members.map((member) => walk(member, names.slice(1))).filter((one) => typeof one === 'number');
   if (ofMembers.length > 0) return Math.max(...ofMembers);
@@ -27,7 +27,7 @@ export function figureAt(run: Figures, path: string): number | undefined {
   return typeof value === 'number' ? value : otherPercentile(run, path);
 }
 
-/** A Run stores only the usual percentiles. The others come from its histograms. */
+/** Computes a percentile from the histogram, because a Run stores only the common ones. */
 function otherPercentile(run: Figures, path: string): number | undefined {
   const [, distribution, name = ''] = /^(.+Ms)\.(p[\d.]+)$/.exec(path) ?? [];
   const percentile = percentileOf(name);
@@ -36,7 +36,7 @@ function otherPercentile(run: Figures, path: string): number | undefined {
   return latency && percentileMs(latency, percentile);
 }
 
-/** In `operations.update example.com/widgets.errors` the class is one name. */
+/** Splits a path at dots, but keeps the class name whole, as in `operations.update example.com/widgets.errors`. */
 function namesOf({ operations }: Figures, path: string): string[] {
   const name = Object.keys(operations).find((each) => path.startsWith(`operations.${each}.`));
   if (name === undefined) return path.split('.');

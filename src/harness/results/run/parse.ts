@@ -16,32 +16,32 @@ const RUN: Format<Run> = { kind: 'run', version: RUN_SCHEMA_VERSION, schema: Run
 const PROBE: Format<Probe> = { kind: 'probe', version: PROBE_SCHEMA_VERSION, schema: ProbeSchema };
 
 /**
- * Reads a Run; `name` stands for it in errors, such as its path. Throws UsageError for anything that is not a valid Run of a known
- * version, and OperationError for a truncated Run.
+ * Parses a Run. `name`, such as the file path, identifies it in errors. Throws OperationError for a truncated Run, and
+ * UsageError for anything else that is not a valid Run of a known version.
  */
 export function parseRun(text: string, name: string): Run {
   return parseDocument(text, name, RUN);
 }
 
-/** Reads a Probe; the errors are those of `parseRun`. */
+/** Parses a Probe. Throws the same errors as `parseRun`. */
 export function parseProbe(text: string, name: string): Probe {
   return parseDocument(text, name, PROBE);
 }
 
 /**
- * The Run as JSON. The keys are in the schema's order, so the same Run always gives the same bytes. A Run that does not fit its schema
- * is written as it is: a fault of this program must not lose a measurement.
+ * Serializes a Run with its keys in schema order, so the output is deterministic. A Run that fails validation is
+ * written as is, so that a bug does not lose a measurement.
  */
 export function serializeRun(run: Run): string {
   return JSON.stringify(RunSchema.safeParse(run).data ?? run, null, 1) + '\n';
 }
 
-/** The Probe as JSON, like `serializeRun`. */
+/** Serializes a Probe, like `serializeRun`. */
 export function serializeProbe(probe: Probe): string {
   return JSON.stringify(ProbeSchema.safeParse(probe).data ?? probe, null, 1) + '\n';
 }
 
-/** A warning if the document does not fit its schema; undefined if it is valid. */
+/** A warning if the document fails schema validation; undefined if it is valid. */
 export function faultOf(document: Run | Probe): Warning | undefined {
   const { error } = (document.kind === 'run' ? RunSchema : ProbeSchema).safeParse(document);
   if (error === undefined) return undefined;
@@ -88,7 +88,7 @@ function parseJson<T>(text: string, name: string, format: Format<T>): JsonObject
   return value as JsonObject;
 }
 
-/** Where the JSON object that begins at `start` ends, whether or not it is valid. Undefined if the text ends before. */
+/** The end offset of the JSON object that begins at `start`, valid or not. Undefined if the text is truncated. */
 export function objectEnd(text: string, start: number): number | undefined {
   let depth = 0;
   let isInString = false;

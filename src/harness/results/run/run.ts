@@ -13,29 +13,29 @@ const count = z.int().nonnegative();
 
 const BOTTLENECKS = ['disk', 'cpu', 'network', 'server queue', 'generator', 'none', 'cannot tell'] as const;
 
-/** What limits the load, with the evidence. */
+/** The resource that limits throughput, with the evidence. */
 const BottleneckSchema = storedObject({
   answer: z.enum(BOTTLENECKS),
   because: z.array(EvidenceSchema),
 });
 export type Bottleneck = z.infer<typeof BottleneckSchema>;
 
-/** Why a run missed a limit: a cause of a diagnosis, or the load generator. `because` is a clause. */
+/** Why a run missed its SLO: a diagnosis cause, or the load generator. `because` is a clause. */
 const RunCauseSchema = storedObject({
   cause: z.string(),
-  /** Tells causes of one kind apart, such as `cpu-limit` and `steal-time`. */
+  /** Distinguishes causes of the same kind, such as `cpu-limit` and `steal-time`. */
   code: z.string().optional(),
   member: z.string().optional(),
   because: z.string(),
   evidence: z.array(z.string()),
-  /** What to do, the first step first. */
+  /** Next steps, in order. */
   steps: z.array(z.string()),
 });
 export type RunCause = z.infer<typeof RunCauseSchema>;
 
 const TARGET_KINDS = ['bundled', 'etcd', 'endpoints'] as const;
 
-/** The target's settings that advice is about; absent if they could not be read. */
+/** The target's settings that recommendations cover. A setting is absent if it could not be read. */
 const SettingsSchema = storedObject({
   heartbeatIntervalMs: z.number().positive().optional(),
   electionTimeoutMs: z.number().positive().optional(),
@@ -50,20 +50,20 @@ export type Settings = z.infer<typeof SettingsSchema>;
 
 const duration = z.number().nonnegative();
 
-/** The backup that the members began with. `revision` and `hash` are those of `etcdutl snapshot status`. */
+/** The backup that the members started from. `revision` and `hash` match `etcdutl snapshot status`. */
 export const SnapshotSchema = storedObject({
   sizeBytes: z.number().positive(),
   revision: count,
   hash: z.string(),
-  /** These follow each other on one member without load. */
+  /** These four steps are timed in sequence on one idle member. */
   restoreS: duration,
   startS: duration,
   compactS: duration,
   defragmentS: duration,
   defragmentedBytes: z.number().nonnegative(),
-  /** How many of its objects the lists of the load read. */
+  /** The number of the backup's objects that the workload's list requests read. */
   listedObjects: count,
-  /** It was disarmed in the copy. */
+  /** The backup had a NOSPACE alarm, which was disarmed in the copy. */
   hasNoSpaceAlarm: z.boolean().optional(),
 });
 export type Snapshot = z.infer<typeof SnapshotSchema>;
@@ -75,27 +75,27 @@ const TargetSchema = storedObject({
   members: z.int().positive(),
   /** The disk model that slowed the members down, if any. */
   diskModel: z.string().optional(),
-  /** Where the latencies of that model come from. */
+  /** How reliable the disk model's latencies are. */
   diskModelConfidence: z.enum(['measured', 'high', 'medium', 'low']).optional(),
-  /** Why the disk behind that model failed its probe, and under which profile. */
+  /** Why the real disk behind the model failed its probe, and under which profile. */
   diskModelFault: storedObject({ text: z.string(), profile: z.string().optional() }).optional(),
-  /** Other work that shared the disk, or its model, with the members. */
+  /** The noisy neighbor that shared the members' disk or disk model. */
   neighbour: z.string().optional(),
-  /** The members run on one machine, so their round trip does not show a real network. */
+  /** The members run on one host, so their peer RTT does not reflect a real network. */
   colocated: z.boolean().optional(),
   endpoints: z.array(z.string()).optional(),
   dataDirectory: z.string().optional(),
   /** The volume of members that were started for the run. */
   volume: VolumeSchema.optional(),
-  /** The size to which their database was filled, and whether etcdmark raised their quota for that. */
+  /** The size to which the database was prefilled, and whether etcdmark raised the quota for it. */
   fill: storedObject({ sizeBytes: z.number().positive(), isQuotaRaised: z.boolean() }).optional(),
-  /** etcdmark raised their quota, for a fill, a backup or the objects of the profile. */
+  /** etcdmark raised the quota to fit a prefill, a backup or the profile's objects. */
   isQuotaRaised: z.boolean().optional(),
   /** All endpoints are etcd's grpc-proxy, so the members are unknown, and `members` counts the endpoints. */
   isBehindProxy: z.boolean().optional(),
-  /** Started members that used TLS, for clients and peers. */
+  /** The started members used client and peer TLS. */
   tls: z.boolean().optional(),
-  /** The round trip that was added between started members, and the median time of a write before the load. */
+  /** The simulated RTT between started members, and the median write latency before the workload. */
   links: storedObject({
     rttMs: z.number().positive(),
     leaderWriteMs: duration.optional(),
@@ -103,14 +103,14 @@ const TargetSchema = storedObject({
   }).optional(),
   snapshot: SnapshotSchema.optional(),
   settings: SettingsSchema.optional(),
-  /** The number of processors of all members together, if known. */
+  /** The total CPU count of all members, if known. */
   cpuCount: z.number().positive().optional(),
 });
 export type Target = z.infer<typeof TargetSchema>;
 
 /**
- * One class of requests. `responseMs` counts from the scheduled time of the request, `serviceMs` from the time it was sent.
- * `skipped` requests were scheduled but never sent; `scheduled` includes them.
+ * Statistics for one request class. `responseMs` is measured from the scheduled time, and `serviceMs` from the actual
+ * send time. `skipped` requests were scheduled but never sent; `scheduled` includes them.
  */
 const OperationStatsSchema = storedObject({
   scheduled: count,
@@ -130,24 +130,24 @@ export type OperationStats = z.infer<typeof OperationStatsSchema>;
 const OperationsSchema = z.record(z.string(), OperationStatsSchema);
 export type Operations = z.infer<typeof OperationsSchema>;
 
-/** One second of the run, `t` seconds after its start. In a long run, `spanS` seconds. */
+/** One point of the time series, `t` seconds after the start. It covers one second, or `spanS` seconds in a long run. */
 const SeriesPointSchema = storedObject({
   t: z.number().nonnegative(),
   spanS: z.number().positive().optional(),
-  /** Requests completed in this time, by class. */
+  /** Requests completed in this interval, by class. */
   completed: z.record(z.string(), count),
   errors: count,
   skipped: count.optional(),
-  /** Requests that were due in this time, if every answer had come at once. */
+  /** Requests that would have been due in this interval if every response had been instant. */
   planned: count.optional(),
   responseMs: LatencySchema,
   serviceMs: LatencySchema.optional(),
-  /** The totals do not include this second. */
+  /** True during the warm-up, which the totals exclude. */
   warmup: z.boolean().optional(),
 });
 export type SeriesPoint = z.infer<typeof SeriesPointSchema>;
 
-/** The result of the final audit. Any violation fails the run. */
+/** The result of the final consistency check. Any violation fails the run. */
 const AuditSchema = storedObject({
   acknowledgedWrites: count,
   lostWrites: count,
@@ -160,7 +160,7 @@ const AuditSchema = storedObject({
 });
 export type Audit = z.infer<typeof AuditSchema>;
 
-/** The violations in words, or the counts if there are no words. Empty if the audit found nothing wrong. */
+/** Describes the violations, falling back to their counts. Empty if the consistency check passed. */
 export function wrongAnswers(audit: Audit): string[] {
   if (audit.violations.length > 0) return [...audit.violations];
   const counts: [number, string][] = [
@@ -187,12 +187,12 @@ const ProfileInfoSchema = storedObject({
   clients: count.optional(),
   /** The scale factors in use: `nodes`, `pods`. */
   scale: z.record(z.string(), z.number()).optional(),
-  /** The profile's limits; each one is judged. */
+  /** The profile's thresholds, each of which is checked. */
   thresholds: z.array(storedObject(ThresholdSchema.shape)).optional(),
 });
 export type Threshold = z.infer<typeof ThresholdSchema>;
 
-/** A part of the run with its own load. */
+/** One phase of the workload. */
 const PhaseSchema = storedObject({
   name: z.string(),
   profile: z.string().optional(),
@@ -222,16 +222,16 @@ const RunEventSchema = storedObject({
   kind: z.enum(EVENT_KINDS),
   member: z.string().optional(),
   durationMs: z.number().nonnegative().optional(),
-  /** A `slow-fsync` is that of the WAL, unless this says otherwise. */
+  /** Set if a `slow-fsync` event refers to a backend commit rather than the WAL. */
   call: z.literal('commit').optional(),
   text: z.string(),
 });
 export type RunEvent = z.infer<typeof RunEventSchema>;
 
-/** The metrics of one member in one second. Their names have units: `walFsyncP99Ms`, `cpuPercent`, `rssBytes`. */
+/** One member's metrics for one second. Metric names include the unit: `walFsyncP99Ms`, `cpuPercent`, `rssBytes`. */
 const MemberSampleSchema = storedObject({
   t: seconds,
-  /** The seconds before `t` that it covers, if more than one. */
+  /** The number of seconds before `t` that the sample covers, if more than one. */
   spanS: z.number().positive().optional(),
   member: z.string(),
   metrics: z.record(z.string(), z.number()),
@@ -241,11 +241,14 @@ export type RunSample = z.infer<typeof MemberSampleSchema>;
 const WatchStatsSchema = storedObject({
   events: count,
   gaps: count,
-  /** From the scheduled time of the write until the watcher received the event. */
+  /** The time from a write's scheduled start until the watcher received its event. */
   deliveryMs: LatencySchema,
 });
 
-/** For how long a write would have waited 150 ms or more for the WAL, and of what time, if that is known. */
+/**
+ * Bounds on the total time during which a write would have waited at least 150 ms for the WAL. `spanS` is the observed
+ * period, if known.
+ */
 const HeldUpSchema = storedObject({ atLeastMs: duration, atMostMs: duration, spanS: seconds.optional() });
 export type HeldUp = z.infer<typeof HeldUpSchema>;
 
@@ -253,7 +256,7 @@ const SYNCS = { walFsyncMs: LatencySchema, backendCommitMs: LatencySchema, heldU
 
 /** The members' own metrics over the run; null if they were not available. */
 const ServerStatsSchema = storedObject({
-  /** Each is of the member with the highest p99. In a run without `members`, they are of all members together. */
+  /** Each distribution is from the member with the highest p99. In a run without `members`, it covers all members combined. */
   walFsyncMs: LatencySchema,
   backendCommitMs: LatencySchema,
   /** The members whose metrics were read. */
@@ -262,21 +265,21 @@ const ServerStatsSchema = storedObject({
       storedObject({
         name: z.string(),
         ...SYNCS,
-        /** Of a longer run, the five minutes that are worst by some check. */
+        /** For a long run, the five-minute windows that are the worst by at least one check. */
         windows: z.array(storedObject({ fromS: seconds, toS: seconds, ...SYNCS })).optional(),
       }),
     )
     .optional(),
-  /** The members whose metrics could not be read, or not until the end. */
+  /** The members whose metrics were unavailable for all or the end of the run. */
   unseenMembers: z.array(z.string()).optional(),
   leaderChanges: count.nullable(),
   proposalsFailed: count.nullable(),
   dbSizeBytes: z.number().nonnegative().nullable(),
   dbInUseBytes: z.number().nonnegative().nullable(),
   dbSizeStartBytes: z.number().nonnegative().nullable().optional(),
-  /** The WAL directory of the largest member at the end. Only members that etcdmark starts have it. */
+  /** The largest member's WAL size at the end. Available only for members that etcdmark started. */
   walSizeBytes: z.number().nonnegative().nullable().optional(),
-  /** The peer round trip from etcd's metric. */
+  /** The peer RTT from etcd's own metric. */
   peerRttMs: LatencySchema.optional(),
   walFsyncs: count.nullable().optional(),
   writtenBytes: z.number().nonnegative().nullable().optional(),
@@ -287,22 +290,22 @@ export type ServerStats = z.infer<typeof ServerStatsSchema>;
 
 const GeneratorStatsSchema = storedObject({
   /**
-   * The rate that the generators could at least sustain, from their CPU time per request. Releases up to 1.2.0 measured it with puts to a
-   * server that does nothing. Null if unknown.
+   * A lower bound on the generators' max throughput, derived from their CPU time per request. Releases up to 1.2.0
+   * measured it with puts to a no-op server. Null if unknown.
    */
   ceilingPerS: z.number().nonnegative().nullable(),
   cpuUsPerOp: z.number().nonnegative().nullable(),
   eventLoopDelayP99Ms: z.number().nonnegative().nullable(),
   saturated: z.boolean(),
-  /** The evidence that it is saturated. */
+  /** The evidence that the load generator was saturated. */
   because: z.array(EvidenceSchema).optional(),
   workers: count.optional(),
   connections: count.optional(),
   /** The gRPC methods that lists used: `RangeStream`, `Range` or both. Absent without lists. */
   listMethods: z.array(z.string()).optional(),
-  /** Actual minus scheduled time of sending. */
+  /** The actual send time minus the scheduled send time. */
   scheduleLagMs: LatencySchema.optional(),
-  /** With generators on other machines: how far apart they can have started. */
+  /** The maximum difference between the start times of remote generators. */
   startSkewMs: z.number().nonnegative().optional(),
   each: z
     .array(storedObject({ host: z.string(), completed: count, serviceMs: LatencySchema, scheduleLagMs: LatencySchema }))
@@ -310,19 +313,22 @@ const GeneratorStatsSchema = storedObject({
 });
 export type GeneratorStats = z.infer<typeof GeneratorStatsSchema>;
 
-/** The highest rate that met the service-level objective, and the Universal Scalability Law fitted to all rates tried. */
+/** The max throughput that met the SLO, and the Universal Scalability Law fitted to all trials. */
 export const KneeSchema = storedObject({
   slo: z.string(),
   limitMs: duration.optional(),
-  /** Releases up to 1.1.0 did not store it. */
+  /** The headroom over the run's request rate. Absent in releases up to 1.1.0. */
   headroom: storedObject({
-    /** The highest rate that held, as a multiple of the run's load. 0 if none did. */
+    /** The highest rate that met the SLO, as a multiple of the run's rate. 0 if no trial met it. */
     factor: z.number().nonnegative(),
-    /** The lowest that did not. */
+    /** The lowest multiple that missed the SLO. */
     missedFactor: z.number().positive().optional(),
-    /** Why that missed: the `cause` of a run, `machine` for the machine of the test, or `inconclusive`. `none` if every rate held. */
+    /**
+     * Why that trial missed: a run's `cause`, `machine` for the test host, or `inconclusive`. `none` if every trial met
+     * the SLO.
+     */
     limit: z.string(),
-    /** The generator or the machine of the test ended the search, so the target may carry more. */
+    /** The load generator or the test host ended the search, so the target may sustain more. */
     isLowerBound: z.boolean(),
   }).optional(),
   maxRatePerS: z.number().nonnegative().nullable(),
@@ -334,7 +340,7 @@ export const KneeSchema = storedObject({
       p50Ms: z.number().nonnegative(),
       p99Ms: z.number().nonnegative(),
       held: z.boolean(),
-      /** Why the rate was not held. */
+      /** Why the trial missed the SLO. */
       miss: z.string().optional(),
     }),
   ),
@@ -349,7 +355,7 @@ export const KneeSchema = storedObject({
 export type Knee = z.infer<typeof KneeSchema>;
 export type Headroom = NonNullable<Knee['headroom']>;
 
-/** The measured peer round trip and its origin. Advice on timeouts needs it. */
+/** The peer RTT and its source, which timeout recommendations depend on. */
 const PeerRttSchema = storedObject({
   meanMs: z.number().nonnegative(),
   p99Ms: z.number().nonnegative().optional(),
@@ -373,21 +379,21 @@ const LoadKindSchema = storedObject({
   sizeSigma: z.number().nonnegative(),
   updatesPerS: z.number().nonnegative(),
   createsPerS: z.number().nonnegative(),
-  /** Nothing deletes what the load creates. */
+  /** The workload never deletes the objects that it creates. */
   isKept: z.boolean(),
-  /** Of the created ones, if it is neither all nor none. */
+  /** The fraction of created objects that are kept, if neither all nor none. */
   keptShare: z.number().nonnegative().optional(),
-  /** Only if the size is a guess: how many times larger it may be. */
+  /** The factor by which the true size may be larger. Set only if the size is assumed. */
   sizeSpread: z.number().positive().optional(),
   /** The mean size of a write, if it differs from that of a stored object. */
   writeBytes: z.number().nonnegative().optional(),
   assumedInputs: z.array(AssumedInputSchema).optional(),
 });
 
-/** What the load keeps in etcd if it goes on. */
+/** The objects that the workload keeps in etcd at steady state. */
 const LoadObjectsSchema = storedObject({
   kinds: z.array(LoadKindSchema),
-  /** Whether the workload stands for Kubernetes. Releases up to 1.2.0 stored neither this nor `compactEveryS`. */
+  /** Whether the workload models Kubernetes. Releases up to 1.2.0 stored neither this nor `compactEveryS`. */
   isKubernetes: z.boolean().optional(),
   /** The interval of the workload's own compactor, if it has one. */
   compactEveryS: z.number().positive().optional(),
@@ -395,9 +401,9 @@ const LoadObjectsSchema = storedObject({
   eventTtlS: z.number().nonnegative().optional(),
   /** For a learned profile: how long the cluster was watched, and its compaction interval if that was measured. */
   learned: storedObject({ durationS: seconds, compactEveryS: z.number().positive().optional() }).optional(),
-  /** The size of the usual cluster beneath the load. Releases up to 1.1.0 stored neither this nor `parts`. */
+  /** The size of the base cluster underneath the workload. Releases up to 1.1.0 stored neither this nor `parts`. */
   usualCluster: storedObject({ nodes: count, pods: count }).optional(),
-  /** The objects besides those of the usual cluster. Without `growsWith`, they are a part of a cluster. `most` is as below. */
+  /** Objects in addition to the base cluster's. Those without `growsWith` are part of the cluster. For `most`, see `jobs`. */
   parts: z
     .array(
       LoadKindSchema.extend({
@@ -408,7 +414,10 @@ const LoadObjectsSchema = storedObject({
       }),
     )
     .optional(),
-  /** What CI jobs have of those. Of a finished part, there would be `count`, but no more than `most` stay for `keptS`. */
+  /**
+   * The subset of `parts` that belongs to CI jobs. A finished part would have `count` objects, but at most `most` are
+   * retained, for `keptS`.
+   */
   jobs: storedObject({
     atOnce: count,
     durationS: z.number().nonnegative().optional(),
@@ -430,12 +439,12 @@ const LoadObjectsSchema = storedObject({
 });
 export type LoadObjects = z.infer<typeof LoadObjectsSchema>;
 
-/** Facts from outside the run that advice used. They are stored so that the same advice can be given again. */
+/** External inputs to the recommendations, stored so that these can be reproduced. */
 const FactsSchema = storedObject({
   peerRtt: PeerRttSchema.optional(),
-  /** From --strict-commits. */
+  /** Set by --strict-commits. */
   isStrict: z.literal(true).optional(),
-  /** What a plan orders for the user's cluster. Absent if nobody described that cluster. */
+  /** The quota that a plan would recommend for the user's cluster. Absent if the cluster was not described. */
   plannedQuotaBytes: z.number().positive().optional(),
   expectedDbBytes: z.number().nonnegative().optional(),
   objects: LoadObjectsSchema.optional(),
@@ -443,18 +452,18 @@ const FactsSchema = storedObject({
   sizing: SizingSchema.optional(),
   /** Whether the endpoints hold Kubernetes data. Absent for members that were started for the run. */
   hasKubernetesData: z.boolean().optional(),
-  /** From --allow-compaction: a compaction during the run may be etcdmark's own. */
+  /** Set by --allow-compaction: a compaction during the run may be etcdmark's own. */
   mayCompact: z.literal(true).optional(),
-  /** Only the profile's thresholds and the audit decide. */
+  /** Set by --only-thresholds: only the profile's thresholds and the consistency check decide the verdict. */
   onlyThresholds: z.boolean().optional(),
-  /** In an assessment: those of the earlier loads on this disk. */
+  /** In an assessment, the backend commit latencies of earlier workloads on this disk. */
   earlierCommitsMs: z.array(LatencySchema).optional(),
-  /** The database that the quota must hold at the end of a plan. */
+  /** The database size that the quota must fit at the plan's horizon. */
   horizon: storedObject({ months: count, growthPerMonth: z.number(), dbBytes: z.number().nonnegative() }).optional(),
 });
 export type Facts = z.infer<typeof FactsSchema>;
 
-/** The times of the rounds of a fixed CPU suite. */
+/** Timing statistics for the rounds of a fixed CPU benchmark. */
 const SuiteTimesSchema = storedObject({ meanMs: duration, p50Ms: duration, stdDevMs: duration });
 export type SuiteTimes = z.infer<typeof SuiteTimesSchema>;
 
@@ -465,13 +474,13 @@ export const RunSchema = storedObject({
   startedAt: z.iso.datetime(),
   durationS: seconds,
   partial: z.boolean(),
-  /** By Ctrl-C or a signal. */
+  /** The run was interrupted by Ctrl-C or another signal. */
   isInterrupted: z.boolean().optional(),
   verdict: VerdictSchema,
   ...ANSWER,
-  /** The decisive ones first. Early releases did not store them. */
+  /** The reasons for the verdict, with the deciding ones first. Absent in early releases. */
   reasons: z.array(ReasonSchema).optional(),
-  /** Absent if the load met its limits. Early releases did not store it. */
+  /** Why the workload missed its SLO. Absent if it met the SLO, and in early releases. */
   cause: RunCauseSchema.optional(),
   /** The command line, quoted for a POSIX shell. */
   command: z.string(),
@@ -481,23 +490,26 @@ export const RunSchema = storedObject({
   cluster: StatedClusterSchema.optional(),
   profile: ProfileInfoSchema,
   ...PaceSchema.shape,
-  /** The measured phases if every answer had come at once, and how long they took. Absent if the load has no rate, or was cut short. */
+  /**
+   * The planned duration and rate of the measured phases, assuming instant responses, and their actual duration. Absent
+   * if the workload has no rate or ended early.
+   */
   schedule: storedObject({ plannedS: seconds, plannedPerS: z.number().nonnegative(), tookS: seconds }).optional(),
   operations: OperationsSchema,
   total: OperationStatsSchema,
   watch: WatchStatsSchema,
   server: ServerStatsSchema,
   generator: GeneratorStatsSchema,
-  /** The speed of the machine that ran etcdmark. `p50Ms` is the mean of both medians. */
+  /** The CPU speed of the host that ran etcdmark. `p50Ms` is the mean of the two medians. */
   cpuSuite: storedObject({ p50Ms: duration, before: SuiteTimesSchema, after: SuiteTimesSchema }).optional(),
   disk: ProbeSchema.optional(),
-  /** The load before the measurement; `operations` and `total` do not include it. */
+  /** The warm-up, which `operations` and `total` exclude. */
   warmup: storedObject({ durationS: seconds, total: OperationStatsSchema }).optional(),
   steadyState: storedObject({
     reached: z.boolean().nullable(),
     fromS: seconds.nullable(),
     text: z.string(),
-    /** The requests answered in the steady state, until the load changed. */
+    /** The requests completed in the steady state, until the load changed. */
     total: storedObject({
       durationS: seconds,
       completed: count,
@@ -516,7 +528,7 @@ export const RunSchema = storedObject({
   recommendations: z.array(RecommendationSchema),
   warnings: z.array(WarningSchema).optional(),
   events: z.array(RunEventSchema).optional(),
-  /** The longest response times, each with the second of its answer. They stay when seconds are merged. */
+  /** The highest latencies, each with the second in which it completed. They are preserved when the series is downsampled. */
   stalls: z
     .array(storedObject({ atS: seconds, at: z.iso.datetime(), durationMs: z.number().nonnegative() }))
     .optional(),
@@ -528,10 +540,10 @@ export type Run = z.infer<typeof RunSchema>;
 /** A Run before it is judged. */
 export type MeasuredRun = Omit<Run, 'verdict' | 'reasons' | 'cause' | 'findings' | 'recommendations'>;
 
-/** The code of the warning that the volume of the members ran full, so that the load says nothing about them. */
+/** The warning code for a data volume that filled up, which invalidates the run. */
 export const VOLUME_FULL = 'volume-full';
 
-/** How the volume ran full; undefined if it did not. */
+/** The volume-full warning's text; undefined if the volume did not fill up. */
 export function fullVolumeText({ warnings }: Pick<Run, 'warnings'>): string | undefined {
   return warnings?.find(({ code }) => code === VOLUME_FULL)?.text;
 }

@@ -11,7 +11,7 @@ const QUOTA_REASONS = ['database', 'custom-resources', 'maximum', 'fixed'] as co
 export const SizingSchema = storedObject({
   /** The estimated size of the database file. In a plan, at its horizon. */
   databaseBytes: bytes,
-  /** The size that the quota must hold: the high end of the estimate, after growth. */
+  /** The size that the quota must fit: the upper estimate, after growth. */
   peakBytes: bytes,
   isKubernetes: z.boolean(),
   /** The estimate starts from a real database, so it includes custom resources. */
@@ -28,7 +28,7 @@ export const SizingSchema = storedObject({
   walBytes: bytes,
   /** The free space needed to fill the quota and then defragment. */
   minVolumeBytes: bytes,
-  /** The volume size to order. */
+  /** The recommended volume size. */
   volumeBytes: bytes,
   /** Set only if nothing is known to compact the history. The sizes above assume this retention. */
   autoCompaction: storedObject({
