@@ -34,7 +34,7 @@ export function runResult(measured: MeasuredRun): Run {
   const reasons = deciding.map((ruling) => wordedReason(ruling, measured));
   const remarks = notes.map((ruling) => ({
     code: 'not-judged',
-    text: `Not judged: ${wordedReason(ruling, measured).text}`,
+    text: `Ignored (--only-thresholds): ${wordedReason(ruling, measured).text}`,
   }));
   const noted = remarks.length === 0 ? measured : { ...measured, warnings: [...(measured.warnings ?? []), ...remarks] };
   const run = advised({ ...noted, verdict: reasons[0]!.verdict, reasons, findings: [], recommendations: [] });
@@ -75,11 +75,11 @@ function withBottleneck(phase: Phase, run: Run): Phase {
 }
 
 function grounds({ responseMs: { p99: value } }: Run['total'], cause: RunCause | undefined): Evidence[] {
-  const texts = cause?.evidence ?? ['The load missed no limit'];
+  const texts = cause?.evidence ?? ['No limit was exceeded'];
   const p99 =
     value === null
       ? []
-      : [{ text: `Response p99 ${formatMs(value)}`, metric: 'total.responseMs.p99', value, unit: 'ms' }];
+      : [{ text: `Latency p99 ${formatMs(value)}`, metric: 'total.responseMs.p99', value, unit: 'ms' }];
   return [...texts.map((text) => ({ text })), ...p99];
 }
 

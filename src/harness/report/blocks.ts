@@ -150,6 +150,11 @@ export const section = (title: string, ...blocks: Blocks[]): Blocks => ({
   blocks: flat(blocks),
 });
 
+/** A section that links and style rules can refer to. */
+export function sectionWithId(id: string, title: string, ...blocks: Blocks[]): Blocks {
+  return { type: 'section', title, blocks: flat(blocks), id };
+}
+
 /** `steps` are numbered. */
 export function list(items: readonly (string | Item)[], type: 'list' | 'steps' = 'list'): Blocks {
   return items.length > 0 && { type, items: items.map(itemOf) };
@@ -171,6 +176,13 @@ export function facts(all: readonly Fact[]): Blocks {
 /** Only a page draws it. Where it is not drawn, `instead` is shown. */
 export function chart(name: string, make: MakeChart, instead?: Blocks): Blocks {
   return { type: 'chart', name, make, instead: flat(instead) };
+}
+
+/** Removes the named charts at any depth, for a page that already shows them elsewhere. */
+export function withoutCharts(blocks: Blocks, names: readonly string[]): Block[] {
+  return flat(blocks)
+    .filter((block) => block.type !== 'chart' || !names.includes(block.name))
+    .map((block) => (block.type === 'section' ? { ...block, blocks: withoutCharts(block.blocks, names) } : block));
 }
 
 /** A detail that the reader opens. `id` is for links to it. */

@@ -53,7 +53,7 @@ function durationOf(result: Result | undefined): number {
 function answerOf(result: Result): Case {
   const { verdict, text = '', accepted } = answered(result) as Partial<Case> & { accepted?: boolean };
   if (verdict === undefined) {
-    throw new UsageError(`a result of the kind '${result.kind}' has no verdict for JUnit: use Markdown or a page`);
+    throw new UsageError(`'${result.kind}' results have no verdict to write as JUnit: use Markdown or HTML`);
   }
   // `fleet probe --accept` exits with 0.
   return { metric: 'verdict', verdict: accepted === true ? 'pass' : verdict, text };

@@ -82,7 +82,7 @@ export class LiveMetrics {
         ),
       );
     return [
-      counter('etcdmark_requests_planned_total', 'Requests that were due to be sent.', 'planned'),
+      counter('etcdmark_requests_planned_total', 'Requests that were scheduled to be sent.', 'planned'),
       counter('etcdmark_requests_completed_total', 'Requests that succeeded.', 'completed'),
       counter('etcdmark_request_errors_total', 'Requests that failed or timed out.', 'errors'),
       family(

@@ -101,7 +101,7 @@ function liveTexts({ ratePerS, p50Ms, p99Ms, maxMs, walFsyncP99Ms, errors }: Liv
     ratePerS !== undefined && `${formatCount(Math.round(ratePerS))} req/s`,
     p50Ms !== undefined && `p50 ${formatMs(p50Ms)}`,
     p99Ms !== undefined && `p99 ${formatMs(p99Ms)}`,
-    maxMs !== undefined && `longest sync ${formatMs(maxMs)}`,
+    maxMs !== undefined && `max fsync ${formatMs(maxMs)}`,
     errors !== undefined && countOf(errors, 'error'),
     walFsyncP99Ms !== undefined && `WAL fsync p99 ${formatMs(walFsyncP99Ms)}`,
   ].filter((text) => text !== false);
@@ -113,12 +113,12 @@ function liveLine(texts: readonly string[], columns: number): string {
   return cut(stringWidth(wide) <= columns ? wide : texts.join('  '), columns);
 }
 
-/** `step 4 of 8 · event-flood: rise · about 45 s left · 12 s so far`. The elapsed time gives way first, then the phase. */
+/** `step 4 of 8 · event-flood: rise · about 45 s left · 12 s elapsed`. The elapsed time gives way first, then the phase. */
 function textOf({ progress, partElapsedS, mayEndEarly }: Position, columns: number): string {
   const { phase, step, stepCount = 1, jobLeftS } = progress;
   const [time, ...figures] = [
     jobLeftS !== undefined && `${mayEndEarly ? 'up to' : 'about'} ${formatSeconds(Math.ceil(jobLeftS))} left`,
-    partElapsedS >= 1 && `${elapsedText(Math.floor(partElapsedS))} so far`,
+    partElapsedS >= 1 && `${elapsedText(Math.floor(partElapsedS))} elapsed`,
   ].filter((text) => text !== false);
   const number = stepCount > 1 ? `step ${step} of ${stepCount}` : undefined;
   const lineOf = (name: string, more: readonly string[] = []): string =>

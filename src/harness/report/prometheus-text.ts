@@ -17,7 +17,7 @@ export function renderPrometheusText(run: Run): string {
   const counts = (label: string, of: (stats: Run['total']) => number): Sample[] =>
     classes.map(([name, stats]) => ({ labels: { class: name, result: label }, value: of(stats) }));
   const families = [
-    family('etcdmark_run_info', 'gauge', 'What was measured, with what.', [
+    family('etcdmark_run_info', 'gauge', 'Profile, target and etcdmark version of the run.', [
       {
         labels: {
           id: run.id,
@@ -32,20 +32,20 @@ export function renderPrometheusText(run: Run): string {
     family(
       'etcdmark_run_label_info',
       'gauge',
-      'A label that was given with --label.',
+      'Labels set with --label.',
       Object.entries(run.environment.labels ?? {}).map(([name, value]) => ({ labels: { name, value }, value: 1 })),
     ),
     family(
       'etcdmark_verdict',
       'gauge',
-      'The verdict of the run.',
+      'Verdict of the run: 1 for the verdict that applies, otherwise 0.',
       ['pass', 'fail', 'inconclusive'].map((verdict) => ({
         labels: { verdict },
         value: run.verdict === verdict ? 1 : 0,
       })),
     ),
-    family('etcdmark_run_partial', 'gauge', 'Whether the run was cut short.', [{ value: run.partial ? 1 : 0 }]),
-    family('etcdmark_run_duration_seconds', 'gauge', 'How long the run lasted.', [{ value: run.durationS }]),
+    family('etcdmark_run_partial', 'gauge', 'Whether the run ended early.', [{ value: run.partial ? 1 : 0 }]),
+    family('etcdmark_run_duration_seconds', 'gauge', 'Duration of the run.', [{ value: run.durationS }]),
     family('etcdmark_requests_total', 'counter', 'Requests of the run by class and outcome.', [
       ...counts('completed', (stats) => stats.completed),
       ...counts('error', (stats) => stats.errors),
@@ -54,22 +54,22 @@ export function renderPrometheusText(run: Run): string {
     family(
       'etcdmark_response_seconds',
       'summary',
-      'Time from the intended send to the answer.',
+      'Request latency, measured from the scheduled send time.',
       classes.flatMap(([name, stats]) => summary(stats.responseMs, { class: name })),
     ),
     family(
       'etcdmark_service_seconds',
       'summary',
-      'Time from the actual send to the answer.',
+      'Request latency, measured from the actual send time.',
       classes.flatMap(([name, stats]) => summary(stats.serviceMs, { class: name })),
     ),
-    family('etcdmark_wal_fsync_seconds', 'summary', 'fdatasync of WAL-shaped writes.', [
+    family('etcdmark_wal_fsync_seconds', 'summary', 'WAL fsync latency, from the disk probe or the members.', [
       ...summary(run.disk?.walFsyncMs, { source: 'probe' }),
       ...summary(run.server.walFsyncMs, { source: 'members' }),
     ]),
     gauge('etcdmark_leader_changes', 'Leader changes during the run.', run.server.leaderChanges),
-    gauge('etcdmark_db_size_bytes', 'Size of the database file at the end.', run.server.dbSizeBytes),
-    gauge('etcdmark_generator_saturated', 'Whether the load generator was the limit.', run.generator.saturated ? 1 : 0),
+    gauge('etcdmark_db_size_bytes', 'Size of the database file at the end of the run.', run.server.dbSizeBytes),
+    gauge('etcdmark_generator_saturated', 'Whether the load generator was saturated.', run.generator.saturated ? 1 : 0),
   ];
   return families.join('');
 }

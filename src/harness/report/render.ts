@@ -73,5 +73,5 @@ export function renderText(result: Result, options: RenderOptions = {}): string 
 
 export function describe(result: Result, options: ReportOptions): Blocks {
   if (Object.hasOwn(DESCRIPTIONS, result.kind)) return (DESCRIPTIONS[result.kind] as Describe<Result>)(result, options);
-  throw new UsageError(`there is no report about a result of the kind '${result.kind}': use what --json has printed`);
+  throw new UsageError(`cannot render a report for '${result.kind}' results: use the --json output instead`);
 }

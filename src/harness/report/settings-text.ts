@@ -67,7 +67,7 @@ export function aboveDefaults(recommendations: readonly Advised[], format: Setti
 export function pasteText(recommendations: readonly Advised[], format: SettingFormat): string {
   const { values, comments } = toPaste(recommendations, format);
   if (Object.keys(values).length > 0) return settingsText(values, format) + comments;
-  return comments || '# Change nothing: no measurement calls for a higher value.\n';
+  return comments || '# No changes needed: no measurement requires a higher value.\n';
 }
 
 /** The values to set, and comments on the other settings. */
@@ -90,8 +90,8 @@ function toPaste(recommendations: readonly Advised[], format: SettingFormat): { 
       else Object.assign(values, { 'auto-compaction-mode': 'periodic', [setting]: recommended });
     } else if (value === undefined) values[setting] = recommended!;
     else if (together.some((each) => each.answer === 'set' || each.current === null)) {
-      const need = value <= defaults[setting]! ? 'the default is enough' : `at least ${value}`;
-      comments += `# ${setting}: ${need}. Check the present value, and keep it if it is higher.\n`;
+      const need = value <= defaults[setting]! ? 'the default is sufficient' : `at least ${value}`;
+      comments += `# ${setting}: ${need}. Check the current value, and keep it if it is higher.\n`;
     } else values[setting] = value;
   }
   return { values, comments };
@@ -128,7 +128,7 @@ function settingsText(values: Values, format: SettingFormat): string {
     case 'flags':
       return lines((name, value) => `--${name}=${value}`);
     case 'etcd-conf':
-      return `# Set in the file that --config-file names. With such a file, etcd ignores all other flags.
+      return `# Add these to the file passed to --config-file. etcd ignores all other flags when that file is used.
 ${restart('etcd')}${lines((name, value) => `${name}: ${value}`)}`;
     case 'kubeadm-v1beta3':
       return `${kubeadm('v1beta3')}${lines((name, value) => `      ${name}: ${quoted(value)}`)}`;
@@ -136,7 +136,7 @@ ${restart('etcd')}${lines((name, value) => `${name}: ${value}`)}`;
       return `${kubeadm('v1beta4')}${lines((name, value) => `      - name: ${name}\n        value: ${quoted(value)}`)}`;
     case 'systemd':
       return `# /etc/systemd/system/etcd.service.d/10-settings.conf.
-# First look at \`systemctl cat etcd\`. If a flag, a --config-file or an EnvironmentFile has one of these settings, set all of them
+# Check \`systemctl cat etcd\` first. If a flag, a --config-file or an EnvironmentFile already has one of these settings, set all of them
 # there instead: etcd does not start with both a flag and its variable. For /etc/etcd.env, use --format kubespray.
 ${restart('etcd after a daemon-reload')}${CHECK}[Service]
 ${lines((name, value) => `Environment=${variable(name)}=${value}`)}`;
@@ -144,13 +144,13 @@ ${lines((name, value) => `Environment=${variable(name)}=${value}`)}`;
     case 'k3s':
     case 'rke2':
       return `# Add to /etc/rancher/${format}/config.yaml.d/etcd.yaml on every server.
-# An --etcd-arg in the unit wins over this file: if the unit has one, add these there instead.
+# An --etcd-arg in the systemd unit overrides this file. If the unit has one, add these settings there instead.
 ${restart(format === 'k3s' ? 'k3s' : 'rke2-server')}# Check: grep -E 'heartbeat|election|quota' /var/lib/rancher/${format}/server/db/etcd/config
 etcd-arg+:
 ${lines((name, value) => `  - ${quoted(`${name}=${value}`)}`)}`;
     // Source: Talos documentation, "etcd Maintenance".
     case 'talos':
-      return `# A patch for the machine configuration of every control-plane node.
+      return `# Apply this patch to the machine configuration of every control-plane node.
 ${restart('the node')}cluster:
   etcd:
     extraArgs:
@@ -158,8 +158,8 @@ ${lines((name, value) => `      ${name}: ${quoted(value)}`)}`;
     // Source: kubespray's etcd.env.j2 and kubeadm-config.v1beta4.yaml.j2. They share these variables, but not the keys of etcd_extra_vars.
     case 'kubespray':
       return `# Search the whole inventory for these names, and change them where they are set: group_vars/etcd.yml and host_vars override group_vars/all.
-# Add the others to group_vars/all/etcd.yml, and remove these settings from etcd_extra_vars, which would win.
-# To apply it now, also set them in /etc/etcd.env, or in /etc/kubernetes/manifests/etcd.yaml if kubeadm runs etcd.
+# Add the others to group_vars/all/etcd.yml, and remove these settings from etcd_extra_vars, which takes precedence.
+# To apply them immediately, also set them in /etc/etcd.env, or in /etc/kubernetes/manifests/etcd.yaml if kubeadm runs etcd.
 ${restart('etcd')}${lines((name, value) => `${variable(name).toLowerCase()}: ${quoted(value)}`)}`;
     case 'openshift':
       return openShiftText(values);
@@ -175,25 +175,25 @@ function openShiftText(values: Values): string {
   const isRaised = (name: string): boolean => Number(values[name]) > defaultsOf('openshift')[name]!;
   const lines = [
     (isRaised(HEARTBEAT) || isRaised(ELECTION)) &&
-      `# OpenShift takes a profile instead of timeouts. Slower has a heartbeat of ${heartbeatMs} ms and an election timeout of ${electionMs} ms.
+      `# OpenShift sets the timeouts through a profile. "Slower" uses a ${heartbeatMs} ms heartbeat and a ${electionMs} ms election timeout.
 # The operator restarts the members, one at a time. Azure and IBM Cloud VPC have longer timeouts already.
 oc patch etcd/cluster --type=merge -p '{"spec": {"controlPlaneHardwareSpeed": "Slower"}}'`,
     Number(values[ELECTION]) > electionMs &&
-      `# That is not enough: the election timeout must be ${values[ELECTION]} ms, and no profile has that. Use a faster disk or network.`,
+      `# This is not sufficient: no profile provides the required ${values[ELECTION]} ms election timeout. Use a faster disk or network.`,
     isRaised(QUOTA) &&
       `# The quota must be ${Number(values[QUOTA]) / 2 ** 30} GiB, and OpenShift sets 8. Shrink the database instead: spec.backendQuotaGiB of etcd/cluster
 # goes up to 16, cannot be lowered again, and may need a feature set that forbids upgrades.`,
     Number(values[SNAPSHOT_COUNT]) < DEFAULT_THRESHOLDS.snapshotCount.value &&
-      `# The WAL needs a snapshot count of ${values[SNAPSHOT_COUNT]}, and OpenShift has no setting for that. Leave more room on the volume.`,
+      `# The WAL needs a snapshot count of ${values[SNAPSHOT_COUNT]}, and OpenShift has no setting for that. Leave more free space on the volume.`,
   ].filter((line) => line !== false);
-  return `${lines.join('\n') || '# Change nothing: the defaults of OpenShift are enough.'}\n`;
+  return `${lines.join('\n') || '# No changes needed: the OpenShift defaults are sufficient.'}\n`;
 }
 
 const MINIMUMS = '# Keep a higher quota, and keep both timeouts if they are longer.\n';
 const CHECK = '# Check: journalctl -u etcd | grep -E "starting an etcd server|heartbeat =|election =" | tail -n 2\n';
 
 function restart(what: string): string {
-  return `${MINIMUMS}# Then restart ${what}, one member at a time, each when the last is healthy again.\n`;
+  return `${MINIMUMS}# Then restart ${what}, one member at a time, and wait until each is healthy.\n`;
 }
 
 function variable(name: string): string {
@@ -201,10 +201,10 @@ function variable(name: string): string {
 }
 
 function kubeadm(version: string): string {
-  return `# A fragment. Never give it to kubeadm as --config: that would lose the member's address and data directory.
-${MINIMUMS}# 1. Set each as "- --NAME=VALUE" in the command in /etc/kubernetes/manifests/etcd.yaml, and leave no copy in that folder.
-#    This restarts etcd: change one member at a time, each when the last is healthy again.
-# 2. So that upgrades keep them, merge them into: kubectl -n kube-system edit configmap kubeadm-config
+  return `# This is a fragment. Never pass it to kubeadm as --config: the member would lose its address and data directory.
+${MINIMUMS}# 1. Set each as "- --NAME=VALUE" in the command in /etc/kubernetes/manifests/etcd.yaml, and leave no copy in that directory.
+#    This restarts etcd: change one member at a time, and wait until each is healthy.
+# 2. To keep the settings across upgrades, merge them into: kubectl -n kube-system edit configmap kubeadm-config
 apiVersion: kubeadm.k8s.io/${version}
 kind: ClusterConfiguration
 etcd:

@@ -5,19 +5,19 @@ import { clauseOf, formatNumber, type Evidence, type Headroom, type Run } from '
 import { rowText } from './disk-checks.ts';
 
 export function missText({ reason, limit }: Miss): string {
-  if (limit === 'generator') return 'the load generator was at its limit';
+  if (limit === 'generator') return 'the load generator was saturated';
   return reason.row ? rowText(reason.row) : clauseOf(reason.text).replace(/\.$/, '');
 }
 
 const LIMITS: Readonly<Partial<Record<string, string>>> = {
-  none: 'No higher rate was tried.',
-  generator: 'The load generator could not send more.',
+  none: 'No higher rate was tested.',
+  generator: 'The load generator could not send a higher rate.',
   machine: 'This host could not test a higher rate.',
   inconclusive: 'The next higher rate was inconclusive.',
-  disk: 'The disk limits it.',
-  cpu: 'The CPU limits it.',
-  network: 'The network limits it.',
-  etcd: 'etcd itself limits it.',
+  disk: 'The bottleneck is the disk.',
+  cpu: 'The bottleneck is CPU.',
+  network: 'The bottleneck is the network.',
+  etcd: 'The bottleneck is etcd itself.',
 };
 
 /** Rounded down to two digits, so that the target still carries it. */
@@ -28,7 +28,7 @@ function roundedDown(value: number): number {
 
 /** `at least 6× the request rate`. The search scales no objects, so the factor is not one of nodes or jobs. */
 export function headroomText({ factor, isLowerBound }: Pick<Headroom, 'factor' | 'isLowerBound'>): string {
-  if (factor === 0) return 'none of the rates that were tried';
+  if (factor === 0) return 'none of the tested rates';
   const bound = isLowerBound ? 'at least ' : factor < 1 ? 'only ' : '';
   return `${bound}${formatNumber(roundedDown(factor))}× the request rate`;
 }
@@ -39,16 +39,16 @@ export function headroomSentence({ knee, target }: Run): string | undefined {
   const { factor, limit, isLowerBound } = knee.headroom;
   if (factor === 0) {
     return isLowerBound
-      ? 'The headroom is unknown, because no trial was conclusive.'
-      : `No rate that was tried met ${knee.slo}.`;
+      ? 'The headroom is unknown, because the trial at the lowest rate was inconclusive.'
+      : `No tested rate met ${knee.slo}.`;
   }
   const condition = (target.fill ?? target.snapshot) ? ' between compactions' : '';
-  return `The target sustains ${headroomText(knee.headroom)}${condition}. ${LIMITS[limit] ?? 'A higher rate misses a threshold.'}`;
+  return `The target sustains ${headroomText(knee.headroom)}${condition}. ${LIMITS[limit] ?? 'A higher rate did not meet the SLO.'}`;
 }
 
 const DELAYS = {
   lag: { what: 'requests were sent late', metric: 'generator.scheduleLagMs.p99' },
-  'event-loop': { what: 'the event loop of the generator was delayed', metric: 'generator.eventLoopDelayP99Ms' },
+  'event-loop': { what: 'the generator’s event loop was delayed', metric: 'generator.eventLoopDelayP99Ms' },
 };
 
 export function saturationEvidence({ id, measured: value }: Saturation): Evidence {

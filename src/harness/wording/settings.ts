@@ -80,9 +80,9 @@ function timeout(
 }
 
 const DISTANCES: Readonly<Record<Distance, (rtt: string) => string>> = {
-  rttInOneZone: (rtt) => `one zone (under ${rtt})`,
-  rttAcrossZones: (rtt) => `several zones (to ${rtt})`,
-  rttAcrossRegions: (rtt) => `several regions (${rtt})`,
+  rttInOneZone: (rtt) => `single zone (under ${rtt})`,
+  rttAcrossZones: (rtt) => `multi-zone (up to ${rtt})`,
+  rttAcrossRegions: (rtt) => `multi-region (${rtt})`,
 };
 
 /** Followers wait for a random time between one and two election timeouts before they elect a new leader. */
@@ -103,20 +103,25 @@ function settleText(unknown: Ground): string {
     case 'no-count':
       return 'Check the members’ command line. The default is 10,000 in etcd 3.6 and 100,000 before';
     case 'local-peers':
-      return `The measured round trips were not used, because all peers are on this machine. Name a member on another one: etcdmark probe --peer OTHER-MEMBER:${unknown.port}`;
+      return `The measured RTTs were ignored because all peers are on this host. Probe a member on another host: etcdmark probe --peer OTHER-MEMBER:${unknown.port}`;
     default:
-      return 'To measure the round trip, run on one member: etcdmark probe --peer OTHER-MEMBER:2380';
+      return 'To measure the peer RTT, run this on one member: etcdmark probe --peer OTHER-MEMBER:2380';
   }
 }
 
 const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
-  'assumed-rtt': ({ measured }) => `enough for a round trip of ${formatMs(measured)}; yours was not measured`,
-  rtt: ({ measured }) => `the round trip is ${formatMs(measured)}`,
-  'no-rtt': () => 'the round trip was not measured',
-  default: ({ measured }) => `etcd’s default ${measured > 0 ? 'outlasts the longest sync' : 'is enough'}`,
-  'round-trips': ({ measured }) => `${electionPerRtt.value} round trips of ${formatMs(measured)}`,
-  heartbeats: ({ measured }) => `${electionPerHeartbeat.value} heartbeats of ${formatMs(measured)}`,
-  stall: ({ measured }) => `to outlast a sync of ${formatMs(measured)}; fix the disk first`,
+  'assumed-rtt': ({ measured }) =>
+    `the peer RTT was not measured; this value is sufficient for up to ${formatMs(measured)}`,
+  rtt: ({ measured }) => `the peer RTT is ${formatMs(measured)}`,
+  'no-rtt': () => 'the peer RTT was not measured',
+  default: ({ measured }) =>
+    measured > 0 ? 'etcd’s default covers the longest fsync' : 'etcd’s default is sufficient',
+  'round-trips': ({ measured }) =>
+    `the election timeout must be at least ${electionPerRtt.value}× the peer RTT of ${formatMs(measured)}`,
+  heartbeats: ({ measured }) =>
+    `the election timeout must be at least ${electionPerHeartbeat.value}× the heartbeat interval of ${formatMs(measured)}`,
+  stall: ({ measured }) =>
+    `the election timeout must cover an fsync stall of ${formatMs(measured)}; fix the disk first`,
   quota: ({ sizing }) => clauseOf(QUOTA_REASONS[sizing.quotaReason]),
   uncompacted: () => 'no compaction was observed',
   wal: () => 'etcd keeps the whole WAL since its last snapshot',
@@ -145,29 +150,28 @@ export function wordedEvidence(ground: Ground): Evidence {
 const ORIGINS: Readonly<Record<(Timed & { id: 'rtt' })['origin'], string>> = {
   links: 'from --link-rtt-ms',
   flag: 'from --peer-rtt-ms',
-  probe: 'measured from here',
+  probe: 'measured from this host',
   metric: 'from the members’ metrics',
-  reads: 'from reads that the leader confirmed',
+  reads: 'from linearizable reads',
 };
 const INTERPOLATED = ' (interpolated between histogram buckets)';
-const NO_NETWORK = 'on this machine, so their round trip does not show the network between the members';
 
 const GROUNDS: Wording<Ground, string> = {
   'probed-p99': ({ measured, samples, path }) =>
-    `fdatasync p99 ${formatMs(measured)} over ${countOf(samples, 'sample')} on ${path}`,
+    `WAL fsync p99 ${formatMs(measured)} over ${countOf(samples, 'sample')} on ${path}`,
   'members-p99': ({ measured, diskModel, isInterpolated }) =>
     `WAL fsync p99 ${formatMs(measured)}, ${diskModel === undefined ? ORIGINS.metric : `on the simulated disk ${diskModel}`}${isInterpolated ? INTERPOLATED : ''}`,
-  'probed-longest': ({ measured, path }) => `A sync on ${path} took ${formatMs(measured)}`,
+  'probed-longest': ({ measured, path }) => `An fsync on ${path} took ${formatMs(measured)}`,
   'members-longest': ({ measured }) => `A WAL fsync took up to ${formatMs(measured)}`,
   'fix-disk': () => 'Fix the slow disk first: longer timeouts hide the problem and delay every failover',
   rtt: ({ measured, origin, isInterpolated }) =>
-    `Mean peer round trip ${formatMs(measured)}, ${ORIGINS[origin]}${isInterpolated ? INTERPOLATED : ''}`,
+    `Mean peer RTT ${formatMs(measured)}, ${ORIGINS[origin]}${isInterpolated ? INTERPOLATED : ''}`,
   'probed-rtt': ({ address, rtt, peers }) =>
-    `Mean round trip ${formatMs(rtt.meanMs)}, p99 ${formatMs(rtt.p99Ms ?? rtt.meanMs)} over ${countOf(rtt.samples ?? 0, 'sample')} to ${address}${peers === 1 ? '' : `, the farthest of ${peers} peers`}`,
-  'one-member': () => 'A cluster of one member has no peer round trip',
-  'one-machine': () => `All members run ${NO_NETWORK}`,
-  'local-peers': () => `All peers are ${NO_NETWORK}`,
-  'no-rtt': () => 'The peer round trip was not measured',
+    `Mean peer RTT ${formatMs(rtt.meanMs)}, p99 ${formatMs(rtt.p99Ms ?? rtt.meanMs)} over ${countOf(rtt.samples ?? 0, 'sample')} to ${address}${peers === 1 ? '' : `, the farthest of ${peers} peers`}`,
+  'one-member': () => 'A single-member cluster has no peer RTT',
+  'one-machine': () => 'All members run on this host, so their RTT does not reflect a real network',
+  'local-peers': () => 'All peers are on this host, so their RTT does not reflect a real network',
+  'no-rtt': () => 'The peer RTT was not measured',
   heartbeat: ({ measured }) => `Heartbeat interval of ${formatMs(measured)}`,
 
   quota: ({ sizing }) => QUOTA_REASONS[sizing.quotaReason],
@@ -180,7 +184,7 @@ const GROUNDS: Wording<Ground, string> = {
   compacted: () => 'The workload or etcd already compacts the history',
   uncompacted: ({ sizing }) => uncompactedText(sizing)!,
 
-  'no-count': () => 'etcd’s API does not report the present value',
+  'no-count': () => 'etcd’s API does not report the current value',
   'request-rate': ({ measured }) => `The run completed ${formatNumber(measured)} requests/s`,
   wal: ({ sizing }) => walText(sizing),
 };

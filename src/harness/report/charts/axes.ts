@@ -87,7 +87,7 @@ export function latencyLines({ labels, values, x, budgetMs, reachesMs = 0, point
 /** The legend of `latencyLines`. */
 export function linesLegend(labels: readonly string[], budgetMs?: number): LegendEntry[] {
   const lines = labels.map((label, i): LegendEntry => ({ label, mark: 'line', ...SERIES[i]! }));
-  return budgetMs === undefined ? lines : [...lines, limitEntry(`limit of ${formatMs(budgetMs)}`)];
+  return budgetMs === undefined ? lines : [...lines, limitEntry(`${formatMs(budgetMs)} limit`)];
 }
 
 export function limitEntry(label: string): LegendEntry {

@@ -9,19 +9,20 @@ const HELD_SHAPE = byValue('held', [true, false], ['circle', 'cross']);
 /** Latency at each rate that was tried, with the highest rate that met the objective. */
 export function kneeChart({ knee }: { readonly knee?: Knee | undefined }): Chart | undefined {
   if (knee === undefined || knee.points.length === 0) return undefined;
-  const found =
+  const description =
     knee.maxRatePerS === null
-      ? 'no rate met the objective'
-      : `the objective is met up to ${formatRate(knee.maxRatePerS)}`;
+      ? `No request rate met the SLO (${knee.slo}).`
+      : `The SLO (${knee.slo}) is met up to ${formatRate(knee.maxRatePerS)}.`;
   return {
     title: 'Latency by request rate',
-    caption: `Each point is one rate that was tried. A cross means that the rate was not held, for the reason in the table. The dotted line is the highest rate that was held.`,
+    caption:
+      'Each point is one tested rate. A cross marks a rate that did not pass; the data table gives the reason. The dotted line marks the highest rate that met the SLO.',
     legend: [...linesLegend(['p99', 'p50']), ...(knee.limitMs === undefined ? [] : [limitEntry(knee.slo)])],
-    description: `Objective ${knee.slo}: ${found}.`,
+    description,
     height: 220,
     spec: (width) => kneeSpec(knee, width),
     table: {
-      columns: ['Planned', 'Completed', 'p50', 'p99', 'Held'],
+      columns: ['Planned', 'Completed', 'p50', 'p99', 'Met the SLO'],
       rows: knee.points.map((point) => [
         formatRate(point.ratePerS),
         formatRate(point.achievedPerS),
@@ -62,8 +63,8 @@ function kneeSpec(knee: Knee, width: WidthName): object {
 
 type Rung = NonNullable<Probe['ladder']>[number];
 
-const RESPONSE = 'p99 from the scheduled time';
-const SERVICE = 'p99 of fdatasync alone';
+const RESPONSE = 'write latency p99 (with queueing)';
+const SERVICE = 'fsync p99';
 
 /** The p99 at each rate that a ladder probe tried, with the budget and the highest rate within it. */
 export function ladderChart(probe: Probe, table: Chart['table'], budgetMs: number): Chart | undefined {
@@ -72,11 +73,11 @@ export function ladderChart(probe: Probe, table: Chart['table'], budgetMs: numbe
   const held = probe.maxRateWithinBudgetPerS ?? 0;
   const found =
     held === 0
-      ? 'No rate was certainly within the limit.'
+      ? 'No rate was conclusively within the limit.'
       : `${formatRate(held)} is the highest rate within the limit.`;
   return {
-    title: 'Latency by rate of synced writes',
-    caption: `${found} Latency starts at the scheduled time of a write, so it includes the wait when the disk falls behind. A cross means that the p99 was over the limit or that the rate was not reached. Both axes are logarithmic.`,
+    title: 'Write latency p99 by write rate',
+    caption: `${found} Write latency is measured from the scheduled time, so it includes queueing. A cross marks a rate that was not reached or whose p99 exceeded the limit. Both axes use a log scale.`,
     legend: linesLegend([RESPONSE, SERVICE], budgetMs),
     description: found,
     height: 230,

@@ -128,10 +128,10 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
 export function latencyChart(run: Run, slices: Slices): Chart | undefined {
   if (!run.series.some((point) => isMeasured(point.responseMs))) return undefined;
   const limit = firstResponseLimit(run.profile.thresholds);
-  const limitLabel = limit && `limit of ${formatMs(limit.limitMs)} for p${percentileOf(limit.quantile)}`;
+  const limitLabel = limit && `${formatMs(limit.limitMs)} limit (p${percentileOf(limit.quantile)})`;
   return withMarks(eventMarks(run), spanOf(run.series), {
-    title: 'Response time over time',
-    caption: 'Response time starts when the schedule wanted the request sent. The latency axis is logarithmic.',
+    title: 'Request latency over time',
+    caption: 'Latency is measured from the time a request was scheduled to be sent. Log scale.',
     description: `p99 ${formatMs(run.total.responseMs.p99 ?? 0)} over the whole run, max ${formatMs(run.total.responseMs.max ?? 0)}.`,
     legend: [...linesLegend(LATENCY_LINES), ...(limitLabel ? [limitEntry(limitLabel)] : [])],
     height: 170,
@@ -155,7 +155,7 @@ function sliceTable(slices: Slices, columns: readonly string[], cells: (slice: S
   return {
     columns: ['Time', ...columns],
     rows: rows.map((one) => [`${timeText(one.t)}${one.warmup ? ' (warm-up)' : ''}`, ...cells(one)]),
-    ...(span > 1 && { note: `Each row covers ${formatSeconds(span)}. run.json has finer steps.` }),
+    ...(span > 1 && { note: `Each row covers ${formatSeconds(span)}. run.json has a higher resolution.` }),
   };
 }
 
@@ -179,10 +179,10 @@ export function heatMapChart(run: Run, slices: Slices): Chart | undefined {
   const bounds = logBounds(domain, 8);
   const rows = slices(20);
   return {
-    title: 'All response times',
-    caption: 'The stronger the colour, the more requests. The latency axis is logarithmic.',
+    title: 'Request latency heatmap',
+    caption: 'A stronger color means a larger share of the requests. Log scale.',
     legend: [],
-    description: `Heat map of ${formatCount(run.total.completed)} response times between ${formatMs(domain[0])} and ${formatMs(domain[1])}.`,
+    description: `Heatmap of ${formatCount(run.total.completed)} requests with latencies between ${formatMs(domain[0])} and ${formatMs(domain[1])}.`,
     height: 200,
     spec: (width) => heatMapSpec(run, slices, domain, width),
     table: {

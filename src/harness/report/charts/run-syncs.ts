@@ -28,9 +28,9 @@ export function walFsyncChart(run: Run): Chart | undefined {
     }));
   const budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
   return withMarks(eventMarks(run), spanS, {
-    title: 'WAL fsync p99 of each member',
+    title: 'WAL fsync p99 by member',
     caption:
-      'The limit is for the p99 of the whole run, so single seconds may be above it. The figures are interpolated from etcd’s histogram.',
+      'The limit applies to the p99 of the whole run, so individual seconds may exceed it. Values are interpolated from etcd’s histogram buckets.',
     description: `The slowest member had a p99 of ${formatMs(run.server.walFsyncMs.p99 ?? 0)} over the whole run.`,
     legend: linesLegend(members, budgetMs),
     height: 150,

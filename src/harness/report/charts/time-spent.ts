@@ -7,12 +7,12 @@ import { LABEL, OWN_COLOUR } from './axes.ts';
 import { COLOUR } from './draw.ts';
 
 const PLACES: Readonly<Record<Place, string>> = {
-  generator: 'Waiting in the load generator',
-  network: 'Network between the members',
-  wal: 'WAL syncs',
-  apply: 'Applying and committing',
-  read: 'Reading',
-  cpu: 'Waiting for a CPU',
+  generator: 'Load generator lag',
+  network: 'Peer network',
+  wal: 'WAL fsync',
+  apply: 'Apply and backend commit',
+  read: 'Range reads',
+  cpu: 'Waiting for CPU',
 };
 
 const PLACE_OF_CAUSE: Readonly<Record<string, Place>> = {
@@ -38,14 +38,14 @@ export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
     .filter(([place]) => place !== 'network' || run.target.members !== 1)
     .map(([place, name]) => ({ name, ...shares.find((share) => share.place === place) }));
   const bars: { name: string; ms?: number; measuredMs?: number; colour: string }[] = [
-    { name: 'A slow request', ms: slowMs, colour: COLOUR.fail },
+    { name: 'Total', ms: slowMs, colour: COLOUR.fail },
     ...places.map((one) => ({ ...one, colour: COLOUR.accent })),
     { name: 'Unexplained', ms: Math.max(0, slowMs - sum(shares, ({ ms }) => ms)), colour: COLOUR.axis },
   ];
   const timeText = (ms: number | undefined): string => (ms === undefined ? 'not measured' : formatMs(ms));
-  const title = 'Where the time went';
+  const title = 'Latency breakdown of a slow request';
   const data = {
-    columns: [title, 'Time', 'Overlap with other rows'],
+    columns: ['Latency component', 'Time', 'Overlap with other rows'],
     rows: bars.map(({ name, ms, measuredMs = 0 }) => [
       name,
       timeText(ms),
@@ -68,7 +68,7 @@ export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
   const drawn = {
     title,
     caption:
-      'Estimated from the seconds with slow requests. The parts add up to the slow request. Waits overlap, so shared time is counted once: for the cause of the run, or else for the longest wait.',
+      'Estimated from the seconds with slow requests. The components add up to the total. Overlapping time is attributed to the identified cause, or otherwise to the longest wait.',
     description: values.map(({ label }) => `${label}.`).join(' '),
     legend: [],
     height: bars.length * ROW_HEIGHT,

@@ -55,9 +55,9 @@ export const EVENT_MARKS: Readonly<Record<RunEvent['kind'], { readonly letter: s
   defrag: { letter: 'D', label: 'defragmentation' },
   'slow-fsync': { letter: 'S', label: 'slow fsync' },
   alarm: { letter: 'A', label: 'alarm' },
-  'member-down': { letter: '−', label: 'no answer' },
-  'member-up': { letter: '+', label: 'answers again' },
-  fault: { letter: 'F', label: 'fault injected by this run' },
+  'member-down': { letter: '−', label: 'member unresponsive' },
+  'member-up': { letter: '+', label: 'member recovered' },
+  fault: { letter: 'F', label: 'injected fault' },
   note: { letter: 'N', label: 'note' },
 };
 

@@ -23,7 +23,7 @@ import { settingsSection } from './settings.ts';
 
 export function describeAdvice({ findings = [], recommendations, sizing, tried, watchS }: ResultOf<'advice'>): Blocks {
   const advice = [
-    answer({ subject: 'Advice', text: `Advice on ${countOf(recommendations.length, 'setting')} of etcd` }),
+    answer({ subject: 'Advice', text: `Recommendations for ${countOf(recommendations.length, 'etcd setting')}` }),
     section('Findings', cards(findings.map(findingCard))),
     settingsSection({ recommendations, sizing }),
   ];
@@ -37,9 +37,9 @@ export function describeAdvice({ findings = [], recommendations, sizing, tried, 
   ]);
   return [
     detail(advice),
-    table({ columns: ['Timeouts', 'Heartbeat', 'Election', 'False elections', 'Failover'], rows }),
+    table({ columns: ['Timeouts', 'Heartbeat', 'Election', 'Spurious elections', 'Failover time'], rows }),
     note(
-      'Tried on the bundled cluster, with the measured round trip. Only the probe of an assessment gives it the disk too.',
+      'Tested on the bundled cluster with the measured peer RTT. Disk latency is simulated only if the result includes a disk probe, as an assessment does.',
     ),
   ];
 }

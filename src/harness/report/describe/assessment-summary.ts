@@ -6,7 +6,7 @@ import { type AnswerBlock, type CheckRow, type Item, worstMarksFirst } from '../
 import type { ResultOf } from '../../results/result.ts';
 import { joined, orDash, shareOf } from './parts.ts';
 import { nextLines, probeNotes, probeRows, probeSentence, testedText } from './probe-summary.ts';
-import { conditionsText, loadName, responseLimitMs, shareOfLimit } from './run-answer.ts';
+import { conditionsText, loadName, OUTCOMES, responseLimitMs, shareOfLimit } from './run-answer.ts';
 import { type Advice, sizingWarnings } from './settings.ts';
 
 export function assessmentSummary(
@@ -20,8 +20,9 @@ export function assessmentSummary(
   const isSettled = verdict === 'pass' && probe?.verdict === 'inconclusive';
   const undecided = verdict === 'pass' ? runs.filter((run) => loadVerdict(run) !== 'pass') : [];
   const settled = [
-    undecided.length > 0 && `This machine could not judge ${countOf(undecided.length, 'load')}, so the probe decides.`,
-    isSettled && 'The probe was inconclusive, but the members met every limit.',
+    undecided.length > 0 &&
+      `The verdict is based on the disk probe, because this host could not evaluate ${countOf(undecided.length, 'workload')}.`,
+    isSettled && 'The disk probe alone was inconclusive, but all workloads passed on this disk.',
   ];
   // The row of a failed load has the figure.
   const decided = verdict === 'fail' && decision.row ? decision.note : decision.text;
@@ -49,9 +50,9 @@ export function assessmentSummary(
 }
 
 function loadSentence(verdict: Verdict, load: string | undefined, probe: Probe | undefined): string {
-  if (load === undefined) return `Inconclusive: ${probe ? 'not all loads were' : 'the disk was not'} measured`;
-  const outcome = { pass: 'meets its limits', fail: 'misses a limit', inconclusive: 'is inconclusive' }[verdict];
-  return `etcd${probe === undefined ? '' : ` on ${probe.path}`} ${outcome} under the load of ${load}`;
+  if (load === undefined)
+    return probe ? 'Inconclusive: not all workloads were measured' : 'Inconclusive: the disk was not measured';
+  return `Workload ${load} ${OUTCOMES[verdict]}${probe === undefined ? '' : ` on ${probe.path}`}`;
 }
 
 /** A load that fails shows the limit that it missed, and one that passes its response time. */
@@ -73,12 +74,12 @@ function loadRow(run: Run, whole: Verdict): CheckRow {
     return {
       mark: whole === 'pass' ? 'info' : verdict,
       name,
-      value: verdict === 'fail' ? 'misses a limit' : verdict,
+      value: verdict === 'fail' ? 'failed' : verdict,
       limit: '',
     };
   }
   const limitMs = responseLimitMs(run);
-  const limit = joined([limitMs !== undefined && `limit ${formatMs(limitMs)}`, '(response p99)'], ' ');
+  const limit = joined([limitMs !== undefined && `limit ${formatMs(limitMs)}`, '(latency p99)'], ' ');
   const { responseMs } = run.total;
   return { mark: verdict, name, value: orDash(responseMs, 'p99'), limit, share: shareOf(responseMs.p99, limitMs) };
 }

@@ -6,6 +6,7 @@ import { sharedDiskText } from '../../wording/disk-checks.ts';
 import { commonFindings } from '../../wording/run/findings.ts';
 import {
   type Finding,
+  formatBytes,
   formatCount,
   formatMs,
   formatRate,
@@ -19,6 +20,7 @@ import {
   answer,
   type Blocks,
   chart,
+  type DataTable,
   flat,
   folded,
   type Item,
@@ -26,7 +28,9 @@ import {
   onPage,
   paragraph,
   section,
+  sectionWithId,
   table,
+  withoutCharts,
 } from '../blocks.ts';
 import { fsyncChart } from '../charts/distribution.ts';
 import { probeLatencyChart } from '../charts/probe-over-time.ts';
@@ -40,7 +44,7 @@ import { budgetOf } from './probe-answer.ts';
 import { capacityFacts } from './probe-capacity.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { latencyCells } from './run-answer.ts';
-import { adviceOf, settingsInShort, settingsSection } from './settings.ts';
+import { type Advice, adviceOf, settingsInShort, settingsSection } from './settings.ts';
 import { snapshotTable } from './snapshot.ts';
 
 export function describeAssessment(result: ResultOf<'assessment'>, { links = [], summary }: ReportOptions): Blocks {
@@ -52,7 +56,7 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
   const advice = adviceOf(runs);
   const machine = machineText(first.environment);
   const head = {
-    subject: joined([machine, probe ? 'Is this disk good enough for etcd?' : 'Does this etcd carry the load?']),
+    subject: joined([machine, probe ? 'Disk assessment' : 'Cluster assessment']),
     ...assessmentSummary(result, advice),
     partial: runs.some((run) => run.partial),
   };
@@ -74,14 +78,15 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
           : actions.slice(0, 1).map(({ title, text }) => joined([title, text], ' '))),
       ],
     });
-    const rows = runs.map((run) => [run.profile.name, ...latencyCells(run)]);
-    return [summed, section('Request latency', table({ columns: ['Workload', 'p50', 'p95', 'p99', 'Max'], rows }))];
+    return [summed, section(LATENCY_TITLE, table(latencyTable(runs)))];
   }
   const place = joined([machine, probe?.path, probe?.volume.device, probe?.volume.filesystem]);
   const rows = runs.map((run, i) => [
     { text: run.profile.name, href: links[i] },
     { verdict: loadVerdict(run) },
-    ...loadCells(run),
+    orDash(run.server.walFsyncMs, 'p99'),
+    formatCount(run.total.errors),
+    formatRate(run.total.ratePerS),
   ]);
   const listedObjects = Math.max(...runs.map(({ target }) => target.snapshot?.listedObjects ?? 0));
   const open = runs.flatMap((run) => {
@@ -92,12 +97,15 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
     answer({ ...head, about: joined([place, targetText(first)]), startedAt: first.startedAt }),
     whatToDo(actions),
     settingsSection(advice),
-    section(
-      'Loads',
-      table({ columns: ['Load', 'Result', ...LOAD_COLUMNS], rows, note: 'p50 and p99 are response times.' }),
-      runs.map((run) => paragraph(paceText(run))),
+    // The print styles recognize an assessment by this id.
+    sectionWithId(
+      'workloads',
+      'Workloads',
+      table({ columns: ['Workload', 'Result', 'WAL fsync p99', 'Errors', 'Throughput'], rows }),
       note(probe && syncsText(probe, runs)),
-      links.length > 0 && onPage(note('Each load has a page with its charts.')),
+      links.length > 0 && onPage(note('Each workload links to its own report with charts.')),
+      table({ title: LATENCY_TITLE, ...latencyTable(runs) }),
+      runs.map((run) => paragraph(paceText(run))),
       reasonList(open),
       reasonList(
         runs.flatMap(({ warnings = [] }) =>
@@ -111,18 +119,36 @@ export function describeAssessment(result: ResultOf<'assessment'>, { links = [],
       remarks(findings, probe),
       snapshotTable({ Result: first.target.snapshot && { ...first.target.snapshot, listedObjects } }),
     ),
-    probe &&
-      section(
-        'Disk',
-        capacityFacts(probe),
-        chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
-        chart('disk-fsync', () => fsyncChart(probe.walFsyncMs, budgetOf(probe))),
-        folded('More about the disk', probeEvidence(probe)),
-      ),
+    probe && diskSection(probe, advice),
     runAgain(first.command, first.environment),
   ];
 }
 
+const LATENCY_TITLE = 'Request latency';
+
+function latencyTable(runs: readonly Run[]): DataTable {
+  const rows = runs.map((run) => [run.profile.name, ...latencyCells(run)]);
+  return { columns: ['Workload', 'p50', 'p95', 'p99', 'Max'], rows };
+}
+
+function diskSection(probe: Probe, advice: Advice): Blocks {
+  return section(
+    'Disk probe',
+    capacityFacts(probe),
+    note(databaseSizesText(probe, advice)),
+    chart('disk-series', () => probeLatencyChart(probe, budgetOf(probe))),
+    chart('disk-fsync', () => fsyncChart(probe.walFsyncMs, budgetOf(probe))),
+    folded('Disk details', withoutCharts(probeEvidence(probe), ['series', 'fsync'])),
+  );
+}
+
+/** Explains why the page shows two database sizes. Undefined if they are the same. */
+function databaseSizesText({ database }: Probe, { sizing }: Advice): string | undefined {
+  if (database === undefined || sizing === undefined) return undefined;
+  const [probed, estimated] = [database.sizeBytes, sizing.databaseBytes].map(formatBytes);
+  if (probed === estimated) return undefined;
+  return `The disk probe assumed a database size of ${probed}. The recommended settings use the largest size estimated for any workload, ${estimated}.`;
+}
 /** The answer has the warnings and the next step of an inconclusive probe, or says that the members settled it. */
 function notYetSaid(findings: readonly Finding[], verdict: Verdict, probe: Probe | undefined): Finding[] {
   const isUndecided = verdict !== 'fail' && probe?.verdict === 'inconclusive';
@@ -141,16 +167,16 @@ function syncsText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefi
   if (!isMeasured(walFsyncMs) || slowest === undefined || !isMeasured(slowest.server.walFsyncMs)) return undefined;
   const { diskModel, neighbour } = slowest.target;
   const sentences = [
-    `WAL fsync p99 was ${formatMs(walFsyncMs.p99)} in the probe, and up to ${formatMs(slowest.server.walFsyncMs.p99)} in the members`,
+    `WAL fsync p99 was ${formatMs(walFsyncMs.p99)} in the disk probe and up to ${formatMs(slowest.server.walFsyncMs.p99)} under the workloads`,
     ifKnown(sharingMembers(slowest), sharedDiskText),
-    diskModel && `Only the members were slowed down to ${diskModel}`,
-    neighbour && `Only the members ran beside ${neighbour}`,
-    'The members’ figure includes waits for a CPU, and is interpolated from a histogram',
+    diskModel && `Only the workloads ran on the simulated disk ${diskModel}`,
+    neighbour && `Only the workloads shared the disk with ${neighbour}`,
+    'The workload values include time spent waiting for CPU and are interpolated from histogram buckets',
   ];
   return `${joined(sentences, '. ')}.`;
 }
 
-export const LOAD_COLUMNS = ['WAL fsync p99', 'p99', 'Errors', 'p50', 'Rate'];
+export const LOAD_COLUMNS = ['WAL fsync p99', 'p99', 'Errors', 'p50', 'Throughput'];
 
 export function loadCells({ total: { responseMs, errors, ratePerS }, server }: Run): string[] {
   return [

@@ -59,20 +59,20 @@ export function reasonList(reasons: readonly { readonly verdict: Mark; readonly 
 }
 
 export function whatToDo(steps: readonly (string | Item)[]): Blocks {
-  return section('What to do', list(steps, 'steps'));
+  return section('Next steps', list(steps, 'steps'));
 }
 
 /** One line for each latency. */
 export function byPercentile(name: string, title: string, caption: string, lines: readonly LabelledLatency[]): Blocks {
   const cut = lines.length > SERIES.length && `The chart shows the first ${SERIES.length} of ${lines.length}.`;
-  const text = joined([caption, 'The percentile axis is logarithmic.', cut], ' ');
+  const text = joined([caption, 'The percentile axis uses a log scale.', cut], ' ');
   return chart(name, () => percentileChart(title, text, lines));
 }
 
 /** What another person needs to repeat a measurement. */
 export function runAgain(command?: string, machine?: Environment, more: readonly Fact[] = []): Blocks {
-  const circumstances = folded('Machine and settings', facts([...more, ...machineFacts(machine)]));
-  return detail(section('Run it again', paste(command), circumstances));
+  const circumstances = folded('Host and settings', facts([...more, ...machineFacts(machine)]));
+  return detail(section('Reproduce this result', paste(command), circumstances));
 }
 
 export function labelsOf(machine: Environment | undefined): string[] {
@@ -92,18 +92,20 @@ export function machineFacts(machine: Environment | undefined): Fact[] {
     ['Instance type', instanceType],
     ['Labels', labelsOf(machine).join(', ')],
     ['Kernel', kernel],
-    ['System', os],
+    ['OS', os],
     ['CPU', cpuCount === undefined ? cpu : `${cpu}, ${cpuCount} CPUs`],
     ['Memory', formatBytes(memoryBytes)],
     ['etcdmark', etcdmark],
-    ['Node', node],
+    ['Node.js', node],
   ];
 }
 
 /** Undefined for a run that was not timed. */
 export function speedText(run: Run): string | undefined {
   const noise = ifKnown(cpuNoise(run), (one) => `noisy: ${noiseText(one)}`);
-  return ifKnown(run.cpuSuite, ({ p50Ms }) => joined([`${formatMs(p50Ms)} for a round of the CPU suite`, noise], '; '));
+  return ifKnown(run.cpuSuite, ({ p50Ms }) =>
+    joined([`${formatMs(p50Ms)} per round of the CPU benchmark`, noise], '; '),
+  );
 }
 
 /** A time uses a share of its limit, and a load a share of what the volume has. */

@@ -12,30 +12,37 @@ import {
   percentileOf,
   RESPONSE_METRIC,
 } from '../../results/run/index.ts';
-import type { Reason, Run, RunCause } from '../../results/run/index.ts';
+import type { Reason, Run, RunCause, Verdict } from '../../results/run/index.ts';
 import { type CheckRow, type Item, MARKS } from '../blocks.ts';
 import { ifKnown, joined, shareOf, shareOfCheck } from './parts.ts';
 
 const MODEL_TRUST = {
-  measured: 'a probe',
+  measured: 'a disk probe',
   high: 'several published measurements',
   medium: 'few published measurements',
-  low: 'promises or assumptions',
+  low: 'vendor claims or assumptions',
+};
+
+/** The predicate of a headline whose subject is a workload. */
+export const OUTCOMES: Readonly<Record<Verdict, string>> = {
+  pass: 'passed',
+  fail: 'failed',
+  inconclusive: 'was inconclusive',
 };
 
 /** What must be known before the figures: that the disk was simulated, or shared. */
 export function conditionsText(run: Run, isClusterNamed = false): string {
   const { diskModel, diskModelConfidence, neighbour, fill, snapshot, links } = run.target;
-  const trust = diskModelConfidence === undefined ? '' : ` (a model from ${MODEL_TRUST[diskModelConfidence]})`;
+  const trust = diskModelConfidence === undefined ? '' : ` (based on ${MODEL_TRUST[diskModelConfidence]})`;
   const { peerRttMs, leastWriteMs } = (!isClusterNamed && run.cluster) || {};
   const sentences = [
-    diskModel && `On the simulated disk ${diskModel}${trust}. `,
-    neighbour && `With ${neighbour} on the same disk. `,
-    fill && !isClusterNamed && `With a database of ${formatBytes(fill.sizeBytes)} and a compaction. `,
-    snapshot && `On a backup of ${formatBytes(snapshot.sizeBytes)}, with a compaction. `,
+    diskModel && `Simulated disk: ${diskModel}${trust}. `,
+    neighbour && `Competing disk I/O: ${neighbour}. `,
+    fill && !isClusterNamed && `Database: prefilled to ${formatBytes(fill.sizeBytes)}, compacted during the run. `,
+    snapshot && `Database: restored from a ${formatBytes(snapshot.sizeBytes)} backup, compacted during the run. `,
     links && linksText(links),
     leastWriteMs !== undefined &&
-      `Without the round trip of ${formatMs(peerRttMs!)}; with it, a write takes at least ${formatMs(leastWriteMs)}. `,
+      `The ${formatMs(peerRttMs!)} peer RTT was not simulated; with it, a write takes at least ${formatMs(leastWriteMs)}. `,
   ];
   return joined(sentences, '');
 }
@@ -47,9 +54,9 @@ export function loadName({ profile, cluster }: Run): string {
 }
 
 function linksText({ rttMs, leaderWriteMs, followerWriteMs }: NonNullable<Run['target']['links']>): string {
-  const links = `With links of ${formatMs(rttMs)} round trip`;
+  const links = `Simulated peer RTT: ${formatMs(rttMs)}`;
   if (leaderWriteMs === undefined || followerWriteMs === undefined) return `${links}. `;
-  return `${links}, a single write took ${formatMs(leaderWriteMs)} at the leader and ${formatMs(followerWriteMs)} at a follower. `;
+  return `${links}. A single write took ${formatMs(leaderWriteMs)} on the leader and ${formatMs(followerWriteMs)} on a follower. `;
 }
 
 /** How the target handled one load, as a line of progress. The disk probe, which all loads share, is left out. */
@@ -64,13 +71,13 @@ export function runHeadline(run: Run): string {
   const interrupted = run.isInterrupted && `Interrupted after ${formatSeconds(Math.round(run.durationS))}.`;
   const first = interrupted || headroomSentence(run);
   const opening = conditionsText(run) + (first ? `${first} ` : '');
-  if (interrupted && verdict !== 'fail') return `${opening}The report covers what was measured until then.`;
+  if (interrupted && verdict !== 'fail') return `${opening}The results are partial.`;
   const isCurrent = reasons[0]?.verdict === verdict;
   if (isCurrent && total.scheduled > 0 && verdict === 'pass') return opening + handledText(run);
   if (isCurrent && isExplained(reasons, cause)) return opening + missedText(run, cause);
   const decided = verdict === 'pass' ? 'The disk is fast enough for etcd.' : reasons[0] && withNext(reasons[0]);
   const load = loadName(run) === run.profile.name ? '' : `${loadName(run)}: `;
-  return opening + load + (isCurrent ? decided! : `The verdict was ${verdict} when the run was measured.`);
+  return opening + load + (isCurrent ? decided! : `The recorded verdict is ${verdict}.`);
 }
 
 /** A wrong answer, an unsafe volume or a failed probe is worse than a slow load, and says itself what to do. */
@@ -78,10 +85,8 @@ export function isExplained([first]: readonly Reason[], cause: RunCause | undefi
   return cause !== undefined && first !== undefined && (isMiss(first) || first.metric === 'partial');
 }
 
-function missedText(run: Run, { cause, because }: RunCause): string {
-  const load = `the load of ${loadName(run)}`;
-  const outcome = run.verdict === 'fail' ? `The target misses a limit under ${load}` : `This run cannot judge ${load}`;
-  return `${outcome}${cause === 'unknown' ? ':' : ', because'} ${because}.`;
+function missedText(run: Run, { because }: RunCause): string {
+  return `${loadName(run)} ${OUTCOMES[run.verdict === 'fail' ? 'fail' : 'inconclusive']}: ${because}.`;
 }
 
 /** A row for each limit, and a note for what a row cannot say. */
@@ -122,7 +127,7 @@ export function shareOfLimit(reason: Reason, run: Run): number | undefined {
 }
 
 function handledText(run: Run): string {
-  return `The target handled the load of ${loadName(run)}: ${responseText(run)}.`;
+  return `${loadName(run)} passed: ${responseText(run)}.`;
 }
 
 /** The figure that decides about a load, with its limit. */
@@ -130,10 +135,10 @@ function responseText(run: Run): string {
   const limit = firstResponseLimit(run.profile.thresholds);
   const quantile = responseLimitMs(run) === undefined && limit ? limit.quantile : 'p99';
   const measuredMs = figureAt(run, RESPONSE_METRIC + quantile);
-  if (measuredMs === undefined) return 'no request was measured';
+  if (measuredMs === undefined) return 'no requests were measured';
   const limitMs = responseLimitMs(run) ?? limit?.limitMs;
-  const share = percentileOf(quantile);
-  return `${share}% of requests took under ${formatMs(measuredMs)}${limitMs === undefined ? '' : `; the limit is ${formatMs(limitMs)}`}`;
+  const latency = `p${percentileOf(quantile)} latency ${formatMs(measuredMs)}`;
+  return limitMs === undefined ? latency : `${latency} (limit ${formatMs(limitMs)})`;
 }
 
 export function responseLimitMs({ profile }: Run): number | undefined {

@@ -29,7 +29,7 @@ export function mainCharts(run: Run): Blocks {
     run.total.scheduled > 0 && [
       section('Headroom', run.knee && chart('knee', () => kneeChart(run))),
       section(
-        'Over time',
+        'Throughput and latency',
         chart('throughput', () => throughputChart(run, slices)),
         chart('latency', () => latencyChart(run, slices)),
         chart('wal-fsync', () => walFsyncChart(run)),
@@ -38,30 +38,40 @@ export function mainCharts(run: Run): Blocks {
   );
 }
 
-export function runEvidence(run: Run): Blocks {
+/** `caveats` open the last section, above its collapsed parts. */
+export function runEvidence(run: Run, caveats: Blocks): Blocks {
   const { listMethods } = run.generator;
   const errors = Object.entries(run.total.errorsByCode ?? {}).map(([code, count]) => [code, formatCount(count)]);
   return [
     run.total.scheduled > 0 && [
-      operationsTable(run),
-      listMethods && note(`Lists were read with etcd's ${listMethods.join(' and ')} API.`),
-      detail(table({ title: 'Errors by code', columns: ['Code', 'Requests'], rows: errors }), phasesTable(run)),
-      loadCharts(run),
-      detail(eventCounts(run)),
-      folded('Worst stalls and all events', [stallsTable(run), eventsTable(run)]),
+      section(
+        'Requests',
+        operationsTable(run),
+        listMethods && note(`List requests used etcd’s ${listMethods.join(' and ')} API.`),
+        detail(table({ title: 'Errors by code', columns: ['Code', 'Requests'], rows: errors }), phasesTable(run)),
+      ),
+      section('Latency distribution', loadCharts(run)),
     ],
-    snapshotTable({ Result: run.target.snapshot }),
-    run.disk && folded('Disk probe', probeEvidence(run.disk)),
-    folded('Members and load generator', memberFacts(run)),
+    section(
+      'Details',
+      caveats,
+      snapshotTable({ Result: run.target.snapshot }),
+      run.total.scheduled > 0 && [
+        detail(eventCounts(run)),
+        folded('Longest stalls and event log', [stallsTable(run), eventsTable(run)]),
+      ],
+      run.disk && folded('Disk probe', probeEvidence(run.disk)),
+      folded('Member and load generator metrics', memberFacts(run)),
+    ),
   ];
 }
 
 function loadCharts(run: Run): Blocks {
   const caption =
-    'Response time starts when the schedule wanted the request sent. Service time starts when it was sent. The gap between them is the time that requests waited to be sent.';
+    'Latency is measured from the scheduled send time, and service time from the actual send time. The gap is queueing in the load generator.';
   return [
-    byPercentile('percentiles', 'Latency by percentile', caption, [
-      { label: 'response time', latency: run.total.responseMs },
+    byPercentile('percentiles', 'Request latency by percentile', caption, [
+      { label: 'latency', latency: run.total.responseMs },
       { label: 'service time', latency: run.total.serviceMs },
     ]),
     chart('heat-map', () => heatMapChart(run, slicesOf(run))),
@@ -79,12 +89,12 @@ function operationsTable({ operations, total, warmup }: Run): Blocks {
     ...[stats.scheduled, stats.completed, stats.skipped].map(formatCount),
   ];
   const rows = [...Object.entries(operations), ['All', total] as const].map(rowOf);
-  const columns = ['Kind', 'p50', 'p99', 'Errors', 'p99.9', 'Max', 'Rate'];
+  const columns = ['Request', 'p50', 'p99', 'Errors', 'p99.9', 'Max', 'Throughput'];
   const whole = table({
-    title: 'By kind of request',
+    title: 'By request type',
     columns: [...columns, 'Service p99', 'Scheduled', 'Completed', 'Skipped'],
-    rows: warmup === undefined ? rows : [...rows, rowOf(['Warm-up (not counted)', warmup.total])],
-    note: 'Percentiles are response times, except “Service p99”.',
+    rows: warmup === undefined ? rows : [...rows, rowOf(['Warm-up (excluded)', warmup.total])],
+    note: 'Latency is measured from the scheduled send time. “Service p99” is measured from the actual send time.',
   });
   return [inShort(table({ columns, rows: rows.map((row) => row.slice(0, columns.length)) })), detail(whole)];
 }
@@ -110,7 +120,7 @@ function stallsTable({ stalls = [] }: Run): Blocks {
     .toSorted((a, b) => b.durationMs - a.durationMs)
     .slice(0, MOST_STALLS)
     .map(({ atS, at, durationMs }) => [timeText(atS), at.slice(0, 19).replace('T', ' '), formatMs(durationMs)]);
-  return table({ title: 'Worst stalls', columns: ['Time', 'UTC', 'Response time'], rows });
+  return table({ title: 'Longest stalls', columns: ['Time', 'UTC', 'Latency'], rows });
 }
 
 function eventCounts({ events = [] }: Run): Blocks {
@@ -146,7 +156,7 @@ function eventsTable({ events = [] }: Run): Blocks {
       text,
     ]);
   const title =
-    events.length > MOST_EVENTS ? `The first ${MOST_EVENTS} of ${countOf(events.length, 'event')}` : 'Each event';
+    events.length > MOST_EVENTS ? `First ${MOST_EVENTS} of ${countOf(events.length, 'event')}` : 'Event log';
   return table({ title, columns: ['Time', 'Event', 'Member', 'Duration', 'Details'], words: true, rows });
 }
 
@@ -160,23 +170,23 @@ function memberFacts(run: Run): Blocks {
   ];
   return facts([
     ...(server.members ?? [{ ...server, name: 'all members' }]).flatMap(({ name, walFsyncMs, backendCommitMs }) => [
-      latency(`WAL fsync of ${name}`, walFsyncMs),
-      latency(`Backend commit of ${name}`, backendCommitMs),
+      latency(`WAL fsync (${name})`, walFsyncMs),
+      latency(`Backend commit (${name})`, backendCommitMs),
     ]),
-    latency('Peer round trip', server.peerRttMs),
+    latency('Peer RTT', server.peerRttMs),
     ['Leader changes', ifKnown(server.leaderChanges, formatCount)],
     ['Failed proposals', ifKnown(server.proposalsFailed, formatCount)],
-    ['Database', ifKnown(server.dbSizeBytes, formatBytes)],
-    ['Database in use', ifKnown(server.dbInUseBytes, formatBytes)],
+    ['Database file size', ifKnown(server.dbSizeBytes, formatBytes)],
+    ['Database size in use', ifKnown(server.dbInUseBytes, formatBytes)],
     ['Watch events', watch.events === 0 ? null : `${formatCount(watch.events)}, ${countOf(watch.gaps, 'gap')}`],
-    latency('Watch delivery', watch.deliveryMs),
-    ['Load generator capacity, at least', ifKnown(generator.ceilingPerS, formatRate)],
-    ['CPU time of the load generator per request', ifKnown(generator.cpuUsPerOp, (us) => `${formatNumber(us)} µs`)],
-    ['Event loop delay p99 of the load generator', ifKnown(generator.eventLoopDelayP99Ms, formatMs)],
-    latency('Delay of requests behind their schedule', generator.scheduleLagMs),
+    latency('Watch delivery latency', watch.deliveryMs),
+    ['Generator capacity', ifKnown(generator.ceilingPerS, (perS) => `at least ${formatRate(perS)}`)],
+    ['Generator CPU time', ifKnown(generator.cpuUsPerOp, (us) => `${formatNumber(us)} µs per request`)],
+    ['Generator event loop delay p99', ifKnown(generator.eventLoopDelayP99Ms, formatMs)],
+    latency('Generator send lag', generator.scheduleLagMs),
     ...(generator.each ?? []).map(({ host, completed, serviceMs, scheduleLagMs }): [string, string] => [
       `Load generator on ${host}`,
-      `${countOf(completed, 'request')}, service time p50 ${orDash(serviceMs, 'p50')}, p99 ${orDash(serviceMs, 'p99')}, at most ${orDash(scheduleLagMs, 'p99')} late (p99)`,
+      `${countOf(completed, 'request')}, service time p50 ${orDash(serviceMs, 'p50')}, p99 ${orDash(serviceMs, 'p99')}, send lag p99 ${orDash(scheduleLagMs, 'p99')}`,
     ]),
   ]);
 }

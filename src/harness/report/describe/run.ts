@@ -58,7 +58,7 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
     lead: conditionsText(run),
     namesVerdict: true,
     partial: run.partial,
-    second: action === undefined ? undefined : { text: `What to do: ${clauseOf(action)}` },
+    second: action === undefined ? undefined : { text: `Next: ${clauseOf(action)}` },
     about: joined([machineText(run.environment), `${run.profile.name} on ${targetText(run)}`]),
     startedAt: run.startedAt,
     figures: figuresOf(run),
@@ -82,7 +82,7 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
         ...titles,
         ...head.notes.filter(({ mark }) => mark === 'pass'),
       ],
-      next: verdict === 'pass' ? [] : ['For the evidence, add --details.'],
+      next: verdict === 'pass' ? [] : ['Add --details for the full analysis.'],
     });
   }
   return [
@@ -91,16 +91,18 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
     paragraph(joined([paceText(run), coverageText(run)], ' ')),
     cause &&
       section(
-        'Why',
+        'Cause',
         paragraph(joined([action === undefined && `${causeText(cause)}.`, ...cause.evidence], ' ')),
         list(action === undefined ? cause.steps : more),
         timeSpentChart(run, reasons),
       ),
-    section(verdict === 'pass' ? 'Advice' : 'Other advice', cards(asides)),
+    section(verdict === 'pass' ? 'Findings' : 'Other findings', cards(asides)),
     settingsSection(advice),
-    section('Evidence', remarks(findings, run.disk), note(leftOutText(run.profile.leavesOut)), runEvidence(run)),
+    runEvidence(run, [remarks(findings, run.disk), note(leftOutText(run.profile.leavesOut))]),
     runAgain(run.command, run.environment, circumstances(run)),
-    onPage(note('All figures come from run.json. etcdmark report makes this page from it again.')),
+    onPage(
+      note('All data on this page comes from run.json. To regenerate the page, run etcdmark report on that file.'),
+    ),
   ];
 }
 
@@ -113,7 +115,7 @@ function mostImportant(checks: readonly CheckRow[]): readonly CheckRow[] {
   const all = [...worstMarksFirst(checks.filter((row) => !isPassed(row))), ...checks.filter(isPassed)];
   const rest = all.slice(MOST_ROWS - 1);
   const { mark } = rest[0]!;
-  return [...all.slice(0, MOST_ROWS - 1), { mark, name: countOf(rest.length, 'more limit'), value: '', limit: '' }];
+  return [...all.slice(0, MOST_ROWS - 1), { mark, name: countOf(rest.length, 'more check'), value: '', limit: '' }];
 }
 
 /** The latency distribution, and what no check shows. */
@@ -123,7 +125,12 @@ function figuresOf(run: Run): Figure[] {
   const disk = run.disk;
   if (disk !== undefined && isMeasured(disk.walFsyncMs)) {
     const budget = `limit ${formatMs(budgetOf(disk))}`;
-    figures.push({ label: 'fdatasync p99', value: formatMs(disk.walFsyncMs.p99), note: budget, verdict: disk.verdict });
+    figures.push({
+      label: 'Probe fsync p99',
+      value: formatMs(disk.walFsyncMs.p99),
+      note: budget,
+      verdict: disk.verdict,
+    });
   }
   if (run.total.scheduled > 0) {
     const { scheduled, completed, ratePerS } = run.total;
@@ -149,7 +156,7 @@ function behindNotes(run: Run): Item[] {
   return [
     {
       mark: 'warning',
-      text: `The load fell behind. It was meant to send ${planned}, but reached only ${formatRate(run.total.ratePerS)} and took ${formatSeconds(tookS)}.`,
+      text: `The workload fell behind schedule: ${formatRate(run.total.ratePerS)} for ${formatSeconds(tookS)} instead of ${planned}.`,
     },
   ];
 }
@@ -158,11 +165,11 @@ function behindNotes(run: Run): Item[] {
 function kneeFigure({ slo, maxRatePerS, intervalPerS, headroom }: Knee): Figure {
   const value = maxRatePerS === null ? 'not found' : formatRate(maxRatePerS);
   const beyond =
-    intervalPerS === null || headroom?.isLowerBound ? '' : `; ${formatRate(intervalPerS[1])} misses a limit`;
+    intervalPerS === null || headroom?.isLowerBound ? '' : `; ${formatRate(intervalPerS[1])} does not pass`;
   return {
-    label: headroom?.isLowerBound ? 'Knee, at least' : 'Knee',
-    value,
-    note: `${maxRatePerS === null ? `the objective was ${slo}` : `meets ${slo}`}${beyond}`,
+    label: 'Max throughput',
+    value: maxRatePerS !== null && headroom?.isLowerBound ? `≥ ${value}` : value,
+    note: `${maxRatePerS === null ? `SLO: ${slo}` : `meets ${slo}`}${beyond}`,
   };
 }
 
@@ -174,15 +181,15 @@ function circumstances(run: Run): Fact[] {
     ['Seed', String(run.seed)],
     ['Profile', joined([profile.name, profile.loop && `${profile.loop} loop`, ...named(profile.scale)], ', ')],
     ['Duration', formatSeconds(run.durationS)],
-    ['Warm-up (not counted)', ifKnown(run.warmup?.durationS, formatSeconds)],
+    ['Warm-up (excluded)', ifKnown(run.warmup?.durationS, formatSeconds)],
     ['Steady state', run.steadyState?.text],
-    ['Version of the target', target.version],
+    ['Target version', target.version],
     ['Endpoints', target.endpoints?.join(', ')],
     ['Data directory', target.dataDirectory],
     ['Settings', named(target.settings).join(', ')],
     ['Disk', joined([volume?.device, volume?.model, volume?.filesystem], ', ')],
     ['Mount options', volume?.mountOptions],
-    ['Speed of this machine', speedText(run)],
-    ['Run', run.id],
+    ['Host speed', speedText(run)],
+    ['Run ID', run.id],
   ];
 }

@@ -55,10 +55,13 @@ export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions 
   const each = runs.map((run, i) => folded(runName(run, i), describeRun(run, {}, runName(run, i)), `r${i + 1}-top`));
   return [
     answer({ subject: `${runs.length} runs compared`, verdict, text, partial: runs.some((run) => run.partial) }),
-    section('Side by side', list(answers), sideBySide(runs)),
-    byPercentile('compare-response', 'Response time by percentile', '', responses),
-    byPercentile('compare-fsync', 'fdatasync by percentile', 'Measured by the disk probe of each run.', syncs),
-    onPage(section('Each run', each)),
+    section('Comparison', list(answers), sideBySide(runs)),
+    section(
+      'Latency distribution',
+      byPercentile('compare-response', 'Request latency by percentile', '', responses),
+      byPercentile('compare-fsync', 'WAL fsync latency by percentile', 'Measured by each run’s disk probe.', syncs),
+    ),
+    onPage(section('Individual runs', each)),
   ];
 }
 
@@ -67,19 +70,19 @@ function runName({ profile, target: { kind, diskModel } }: Run, index: number): 
 }
 
 const ROWS = [
-  { label: 'fdatasync p99 (probe)', path: 'disk.walFsyncMs.p99', unit: 'ms' },
+  { label: 'WAL fsync p99 (probe)', path: 'disk.walFsyncMs.p99', unit: 'ms' },
   { label: 'Throughput', path: 'total.ratePerS', unit: '/s' },
-  { label: 'Response p50', path: 'total.responseMs.p50', unit: 'ms' },
-  { label: 'Response p99', path: 'total.responseMs.p99', unit: 'ms' },
-  { label: 'Response p99.9', path: 'total.responseMs.p999', unit: 'ms' },
+  { label: 'Latency p50', path: 'total.responseMs.p50', unit: 'ms' },
+  { label: 'Latency p99', path: 'total.responseMs.p99', unit: 'ms' },
+  { label: 'Latency p99.9', path: 'total.responseMs.p999', unit: 'ms' },
   { label: 'Errors', path: 'total.errors', unit: '' },
   { label: 'WAL fsync p99 (members)', path: 'server.walFsyncMs.p99', unit: 'ms' },
   { label: 'Leader changes', path: 'server.leaderChanges', unit: '' },
-  { label: 'Database', path: 'server.dbSizeBytes', unit: 'bytes' },
+  { label: 'Database size', path: 'server.dbSizeBytes', unit: 'bytes' },
 ];
 
-const RATIO_NOTE = 'Ratios are relative to the first run. A difference between single runs may be chance.';
-const PROFILE_NOTE = 'The runs have different profiles, so there are no ratios.';
+const RATIO_NOTE = 'Ratios are relative to the first run. Differences between single runs may be noise.';
+const PROFILE_NOTE = 'Ratios are omitted because the runs used different profiles.';
 
 function sideBySide(runs: readonly Run[]): Blocks {
   const isSameProfile = runs.every((run) => run.profile.name === runs[0]?.profile.name);

@@ -25,9 +25,7 @@ export function timeoutsRow(advised: Timeouts, current: Timeouts | undefined, ..
 }
 
 export function roundTripText(rttMs: number, isAssumed: boolean): string {
-  return isAssumed
-    ? `Assumes a round trip of up to ${formatMs(rttMs)} between members.`
-    : `Based on a round trip of ${formatMs(rttMs)} between members.`;
+  return isAssumed ? `Assumes a peer RTT of up to ${formatMs(rttMs)}.` : `Based on a peer RTT of ${formatMs(rttMs)}.`;
 }
 
 export function quotaRow(quotaBytes: number, currentBytes: number | null | undefined, ...reasons: Sentence[]): Fact {
@@ -41,7 +39,7 @@ export function quotaRow(quotaBytes: number, currentBytes: number | null | undef
 }
 
 export function compactionRow(retention: string, reason?: string): Fact {
-  const action = `Set --auto-compaction-retention=${retention}, unless something else compacts this etcd. Clients then cannot read older revisions.`;
+  const action = `Set --auto-compaction-retention=${retention}, unless a client already compacts this cluster. Older revisions can then no longer be read.`;
   return ['Compaction', joined([reason && `${reason}.`, action], ' ')];
 }
 

@@ -3,7 +3,14 @@ import { harmlessAdvice } from '../../assemble/run.ts';
 import { adviceForAll, sizingForAll } from '../../judge/index.ts';
 import { mustBeRaised, RAISED_ONLY } from '../../judge/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
-import { formatBytes, formatMs, type Recommendation, type Run, type Sizing } from '../../results/run/index.ts';
+import {
+  capitalized,
+  formatBytes,
+  formatMs,
+  type Recommendation,
+  type Run,
+  type Sizing,
+} from '../../results/run/index.ts';
 import { failoverText } from '../../wording/settings.ts';
 import { quotaCost, resizeFirstText, uncompactedText } from '../../wording/sizing.ts';
 import { type Blocks, type Fact, facts, type Item, section, table } from '../blocks.ts';
@@ -80,7 +87,8 @@ export function settingsSection(advice: Advice): Blocks {
 
 /** The settings of an assessment's summary. */
 export function settingsInShort(advice: Advice): Blocks {
-  return facts(settingRows(advice));
+  const rows = facts(settingRows(advice));
+  return rows && section(SETTINGS_TITLE, rows);
 }
 
 /** The settings of a run's summary: only those that the run gives a reason to change. */
@@ -92,7 +100,7 @@ export function settingChanges(advice: Advice): Blocks {
   };
   const due = advice.recommendations.filter(isDue);
   const isShown = (one: Recommendation): boolean => due.includes(one) || (isTimeout(one) && due.some(isTimeout));
-  return facts(settingRows({ ...advice, recommendations: advice.recommendations.filter(isShown) }));
+  return settingsInShort({ ...advice, recommendations: advice.recommendations.filter(isShown) });
 }
 
 /** What ends in an outage unless the user acts. */
@@ -100,16 +108,17 @@ export function sizingWarnings({ sizing, runs = [] }: Advice): Item[] {
   const uncompacted = sizing && uncompactedText(sizing);
   const isKept = runs.some(({ facts }) => facts?.objects?.kinds.some((kind) => kind.isKept));
   const kept =
-    isKept && 'This workload never deletes the keys that it creates, so compaction alone does not stop that.';
+    isKept && 'This workload never deletes the keys that it creates, so compaction alone will not stop the growth.';
   return uncompacted ? [{ mark: 'warning', text: joined([`${uncompacted}.`, kept], ' ') }] : [];
 }
 
 /** With a probe, the free space is among the checks. */
-function sizeRows({ sizing, roomBytes }: Advice): Fact[] {
+function sizeRows({ sizing, roomBytes, runs = [] }: Advice): Fact[] {
   if (sizing === undefined) return [];
   const condition = sizing.autoCompaction ? 'with the compaction below' : 'under sustained load';
+  const basis = runs.length > 1 ? `largest estimate of the ${runs.length} workloads` : 'estimated';
   return [
-    ['Database', `About ${formatBytes(sizing.databaseBytes)} ${condition} (estimated).`],
+    ['Database size', `About ${formatBytes(sizing.databaseBytes)} ${condition} (${basis}).`],
     ['Volume', roomBytes === undefined ? `${formatBytes(sizing.volumeBytes)}. ${quotaCost(sizing)}.` : undefined],
   ];
 }
@@ -143,7 +152,7 @@ function timeouts(heartbeat: Recommendation, election: Recommendation, { runs }:
   return timeoutsRow(
     { heartbeatMs: Number(heartbeat.recommended), electionMs: Number(recommended) },
     isKnown ? { heartbeatMs: Number(heartbeat.current), electionMs: Number(election.current) } : undefined,
-    isRaised && `The election timeout needs ${need.because}.`,
+    isRaised && `${capitalized(need.because)}.`,
     heartbeat.cases
       ? roundTripText(DEFAULT_THRESHOLDS.rttAcrossZones.value, true)
       : rttMs !== undefined && roundTripText(rttMs, false),
@@ -152,7 +161,7 @@ function timeouts(heartbeat: Recommendation, election: Recommendation, { runs }:
 }
 
 function quotaOf({ current, recommended, because }: Recommendation, advice: Advice): Fact {
-  if (recommended === null) return ['Quota', 'Run etcdmark advise on this result.'];
+  if (recommended === null) return ['Quota', 'To get a recommendation, run etcdmark advise on this result.'];
   // After a pass, the next step of the probe already says that the volume is too small.
   const resize = advice.runs?.some(({ verdict }) => verdict !== 'pass') && snippetsOf(advice).warning;
   return quotaRow(Number(recommended), Number(current), because[0] && `${because[0].text}.`, resize);
@@ -166,9 +175,9 @@ function placementsTable({ recommendations }: Advice): Blocks {
     return [when, formatMs(Number(recommended)), formatMs(electionMs), failoverText(electionMs)];
   });
   return table({
-    columns: ['Members in (assumed round trip)', 'Heartbeat interval', 'Election timeout', 'Failover time'],
+    columns: ['Topology (assumed peer RTT)', 'Heartbeat interval', 'Election timeout', 'Failover time'],
     rows,
     words: true,
-    note: 'For the snippets of another placement, run etcdmark advise with --peer-rtt-ms.',
+    note: 'The snippets below assume a multi-zone cluster. For another topology, run etcdmark advise on this result with --peer-rtt-ms set to your peer RTT.',
   });
 }

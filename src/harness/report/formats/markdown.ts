@@ -12,7 +12,7 @@ const WEB_ADDRESS = /^https:\/\/[\w./#?=&%:+-]+$/;
 export function toMarkdown(blocks: readonly Block[]): string {
   const text = `${blocksText(blocks, 3)}\n`;
   if (text.length <= MOST_CHARACTERS) return text;
-  return `${text.slice(0, text.lastIndexOf('\n', MOST_CHARACTERS))}\n\nThe summary is too long. The rest is in report.html.\n`;
+  return `${text.slice(0, text.lastIndexOf('\n', MOST_CHARACTERS))}\n\nThis summary was truncated. See report.html for the full report.\n`;
 }
 
 /** `level` is that of the headings. */
@@ -66,7 +66,7 @@ function answerText(block: Answer): string {
     [escaped(about), startedAt && escaped(formatInstant(startedAt)), partial && '**cut short**']
       .filter(Boolean)
       .join(', '),
-    rows.length > 0 ? tableText({ columns: ['Figure', 'Value', ''], rows, words: true }) : '',
+    rows.length > 0 ? tableText({ columns: ['Metric', 'Value', ''], rows, words: true }) : '',
     checked.length > 0 ? tableText({ columns: ['Check', 'Result', ''], rows: checked, words: true }) : '',
     block.comparison && tableText(block.comparison),
     blockText({ type: 'list', items: notes }, 0),

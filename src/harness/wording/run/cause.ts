@@ -28,9 +28,8 @@ export function wordedCause({ causes, context }: RunCauses, largerQuotaBytes: nu
   const isNew = ({ cause }: RunCause, i: number): boolean => all.findIndex((one) => one.cause === cause) === i + 1;
   const also = others
     .filter((one, i) => one.code === 'slo-below-fsync' || (one.cause !== 'unknown' && isNew(one, i)))
-    .map(
-      ({ code, because, evidence }) =>
-        `Also, ${because}. ${code === 'slo-below-fsync' ? evidence[0] : 'That can be a consequence.'}`,
+    .map(({ code, because, evidence }) =>
+      code === 'slo-below-fsync' ? `In addition, ${because}. ${evidence[0]}` : `Possible side effect: ${because}.`,
     );
   // A command at the end gets no full stop, so that it can be pasted.
   const steps = first.steps.map((step) => (/\.$|: (etcdmark |--|go )/.test(step) ? step : `${step}.`));
@@ -54,30 +53,25 @@ function forRun(
   const [sharing, { neighbour, diskModel }] = [sharingMembers(run), target];
   const slow = [found.disk, ...found.others].flatMap((one) => (one.check?.id === check!.id && one.check.member) || []);
   const names = slow.length === 0 || sharing ? 'etcd' : namesText(slow);
-  const what = checkNames(check!.id).fault + (neighbour ? ` beside ${neighbour}` : '');
   const remedies = [
-    neighbour && 'Give etcd a disk of its own. To see whether that is enough, run this again without --neighbour',
+    neighbour && 'Give etcd a dedicated disk. To check whether that is sufficient, rerun without --neighbour',
     diskModel && 'Choose a faster disk: etcdmark disks',
-    check!.id === 'wal-fsync'
-      ? `Move the data of ${names} to a faster disk that nothing else uses`
-      : remedyText(check!.usualRemedy!),
+    check!.id === 'wal-fsync' ? `Move ${names} to a faster, dedicated disk` : remedyText(check!.usualRemedy!),
   ];
   const remedy = present(remedies)[0];
   // Several members on one disk say little about it, so a better disk is only the second step.
   const isTriedAlone = sharing !== undefined && check!.id !== 'stall' && run.disk?.verdict !== 'fail';
-  const which = slow.length > 1 && !sharing ? `${what} on ${names}` : `of ${names} ${what}`;
+  const where = isTriedAlone ? ` for the ${sharing} members that share it` : names === 'etcd' ? '' : ` on ${names}`;
   const cpuMs = isSlow ? Math.min(ms.cpu ?? 0, slowMs) : 0;
   return {
-    because: `the disk ${isTriedAlone ? `${what} for the ${sharing} members that share it` : which}`,
+    because: `the disk ${checkNames(check!.id).fault}${where}${neighbour ? ` while ${neighbour} runs` : ''}`,
     evidence: present([
       `${checkText(check!)}.`,
       sharing !== undefined && `${sharedDiskText(sharing)}.`,
       cpuMs > (ms.wal ?? Infinity) &&
-        `A slow request also waited up to ${formatMs(cpuMs)} for a CPU, so a faster disk alone may not be enough.`,
+        `Slow requests also waited up to ${formatMs(cpuMs)} for CPU, so a faster disk alone may not be sufficient.`,
     ]),
-    steps: present(
-      isTriedAlone ? [alone, remedy && `If one member misses the limit too, ${clauseOf(remedy)}`] : [remedy],
-    ),
+    steps: present(isTriedAlone ? [alone, remedy && `If a single member also fails, ${clauseOf(remedy)}`] : [remedy]),
   };
 }
 
@@ -85,13 +79,13 @@ function unexplained({ run: { server, target }, isSlow, ms }: MissedLimit): RunC
   const steps = present([
     server.walFsyncMs.count === 0 &&
       target.kind === 'endpoints' &&
-      'Add --metrics-endpoints with the addresses at which the members serve /metrics',
+      'Set --metrics-endpoints to the addresses where the members serve /metrics',
     isSlow
-      ? 'If the load is simply too much, etcdmark run with --find-knee finds the highest rate that the target can take'
-      : 'Look at the logs of the members at that time',
+      ? 'The target may be overloaded. To find its max throughput, use etcdmark run with --find-knee'
+      : 'Check the members’ logs for the time of the run',
   ]).slice(0, 1);
   const evidence = present([
-    isSlow && ms.cpu === undefined && 'Waits for a CPU are seen only for members of this machine.',
+    isSlow && ms.cpu === undefined && 'CPU contention can be measured only for members on this host.',
   ]);
-  return { cause: 'unknown', because: 'nothing that was measured explains it', evidence, steps };
+  return { cause: 'unknown', because: 'the collected metrics do not explain the result', evidence, steps };
 }

@@ -60,29 +60,29 @@ function ofCheck(
   return { because: [isOfWal && syncs ? syncs : (own as Evidence)], source: walFsyncHealthyP99.source, next };
 }
 
-function counted(title: string, metric: string): (found: { measured: number }) => Words {
+function counted(title: string, label: string, metric: string): (found: { measured: number }) => Words {
   return ({ measured: value }) => ({
     title,
-    text: `${title}: ${formatCount(value)}.`,
-    because: [{ text: title, metric, value }],
+    text: `${label}: ${formatCount(value)}.`,
+    because: [{ text: label, metric, value }],
   });
 }
 
 export function causeText({ cause, because }: RunCause): string {
-  return `${cause === 'unknown' ? 'The cause is unknown' : 'The cause'}: ${because}`;
+  return `${cause === 'unknown' ? 'Cause unknown' : 'Cause'}: ${because}`;
 }
 
 const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   'wrong-answers': (_, { run }) => ({
-    title: 'The target gave wrong answers',
-    next: 'Find the cause first. Until then its latencies and rates mean nothing.',
+    title: 'The target failed the consistency check',
+    next: 'Investigate this first. The latency and throughput results are not valid until it is fixed.',
     because: wrongAnswers(run.audit!).map((text) => ({ text })),
   }),
   'volume-full': (_, { run }) => ({
-    title: 'The volume ran full',
-    next: 'Run the load again, with --data-root on a larger volume or with a shorter --duration.',
+    title: 'The volume ran out of space',
+    next: 'Rerun with --data-root on a larger volume or with a shorter --duration.',
     because: [{ text: fullVolumeText(run)! }],
-    source: 'etcd ends if it cannot write the next segment of its log',
+    source: 'etcd exits if it cannot write the next WAL segment',
   }),
   'disk-unsafe': (_, { run, unsafe }) => {
     const probed = run.disk?.warnings.find(({ isUnsafe }) => isUnsafe);
@@ -91,7 +91,7 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   },
   'disk-healthy': ({ check }, context) => ({
     title: 'The disk is fast enough for etcd',
-    text: 'Its synced writes stay within etcd’s budget.',
+    text: 'WAL fsync latency is within etcd’s limit.',
     because: context.syncs ? [context.syncs] : ofCheck(check, context).because,
     source: walFsyncHealthyP99.source,
   }),
@@ -110,17 +110,17 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   }),
   'disk-became-slower': ({ slowdowns }) => ({
     title: 'The disk became slower during the run',
-    next: 'This is typical of a volume whose burst credits ran out. Check its burst balance. Then move etcd’s data to a volume with enough guaranteed writes per second, which nothing else uses.',
+    next: 'This is typical of a volume that has used up its burst credits. Check its burst balance, then move etcd to a dedicated volume with enough provisioned IOPS.',
     because: slowdowns.map(({ t, member, beforeMs, afterMs }) => ({
-      text: `After ${formatSeconds(t)}, the mean WAL fsync of ${member} rose from ${formatMs(beforeMs)} to ${formatMs(afterMs)}`,
+      text: `After ${formatSeconds(t)}, the mean WAL fsync latency on ${member} rose from ${formatMs(beforeMs)} to ${formatMs(afterMs)}`,
       ...{ metric: 'samples.walFsyncMeanMs', value: afterMs, unit: 'ms' },
     })),
     source: walFsyncHealthyP99.source,
   }),
   'disk-unknown': ({ members }) => ({
-    title: `The disk ${members.length === 0 ? '' : `of ${members.join(', ')} `}was not measured`,
-    text: 'This run does not show how fast the volume under etcd is.',
-    next: 'Probe the data directory of each member, on its machine: etcdmark probe /var/lib/etcd',
+    title: members.length === 0 ? 'The disk was not measured' : `The disk was not measured on ${members.join(', ')}`,
+    text: 'This run has no latency data for etcd’s data volume.',
+    next: 'Probe the data directory on each member’s host: etcdmark probe /var/lib/etcd',
     source: walFsyncHealthyP99.source,
   }),
   'disk-warning': ({ warning: { text, title = text, next } }, { run }) => ({
@@ -131,7 +131,7 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   }),
   'bottleneck-none': (_, { because }) => ({
     title: 'No bottleneck at this load',
-    text: 'The target completed the load.',
+    text: 'The target completed the workload.',
     because,
     source: dominantShare.source,
   }),
@@ -143,9 +143,9 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   }),
   'slow-generator': ({ host, lateness }) => ({
     title: `The load generator on ${host} was slower than the others`,
-    next: 'Its requests make the latencies of this run worse. Check the CPU of that host and its network to the target, or leave it out.',
+    next: 'This generator inflates the measured latency. Check the host’s CPU and its network path to the target, or exclude the host.',
     because: lateness.map(({ figure, ownMs, usualMs }) => ({
-      text: `It ${figure === 'serviceMs' ? 'waited for answers (median)' : 'sent requests late (p99)'}: ${formatMs(ownMs)}; the others: ${formatMs(usualMs)}`,
+      text: `${figure === 'serviceMs' ? 'Service time p50' : 'Send lag p99'}: ${formatMs(ownMs)} (other generators: ${formatMs(usualMs)})`,
       ...{ value: ownMs, unit: 'ms' },
     })),
     source: slowGeneratorMs.source,
@@ -154,7 +154,7 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
     title: 'The run did not reach a steady state',
     text: run.steadyState!.text,
     next: nextStep('longer', run),
-    source: 'Barrett and others, "Virtual machine warmup blows hot and cold" (2017)',
+    source: 'Barrett et al., "Virtual machine warmup blows hot and cold" (2017)',
   }),
   'leader-changes': ({ measured: value }) => ({
     title: 'Unexpected leader changes',
@@ -163,7 +163,7 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   }),
   'quota-near': ({ measured: value, needed }) => ({
     title: 'The database has almost reached its quota',
-    next: 'etcd refuses all writes when its database reaches the quota. Compact, then defragment one member at a time, the leader last. Then find out what fills the database.',
+    next: 'etcd rejects all writes once the database reaches the quota. Compact, then defragment one member at a time (the leader last), and find out what is using the space.',
     because: [
       {
         text: `${formatBytes(value)} of ${formatBytes(needed)}, ${formatShare(value / needed)}`,
@@ -176,7 +176,7 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
   }),
   fragmented: ({ measured: value, needed }) => ({
     title: 'Most of the database file is unused',
-    text: 'Unused pages count towards the quota until the member is defragmented.',
+    text: 'Unused pages count toward the quota until the member is defragmented.',
     because: [
       {
         text: `${formatBytes(value)} in use of ${formatBytes(needed)}`,
@@ -192,26 +192,30 @@ const FINDINGS: Wording<FindingRuling, Words, Explained> = {
     next:
       members > 2
         ? `Remove one member, or add one to tolerate ${members / 2} failures.`
-        : 'If one of them fails, etcd refuses all writes. Add a third member.',
+        : 'If either member fails, etcd rejects all writes. Add a third member.',
     because: [
-      { text: `${members} members need ${members / 2 + 1} for a majority`, metric: 'target.members', value: members },
+      {
+        text: `The quorum of a ${members}-member cluster is ${members / 2 + 1}`,
+        metric: 'target.members',
+        value: members,
+      },
     ],
     source: 'etcd documentation, FAQ',
   }),
   'bundled-target': (_, { run }) => ({
     title: 'This run measured the bundled cluster, not etcd',
     text: run.target.diskModel
-      ? 'Its disk was simulated, so the result is only as good as the model: probe a real volume before you rely on it. Rates, CPU and memory use are not those of etcd.'
-      : 'The result for the disk is valid for etcd on the same volume. Rates, latencies, CPU and memory use are not.',
+      ? 'The disk was simulated, so probe a real volume before you rely on the result. Throughput, CPU and memory usage do not apply to etcd.'
+      : 'The disk result is valid for etcd on the same volume. Throughput, request latency, CPU and memory usage are not.',
     next: nextStep('realEtcd', run),
     because: [{ text: `Target: bundled cluster, ${countOf(run.target.members, 'member')}` }],
   }),
-  'proposals-failed': counted('Failed Raft proposals', 'server.proposalsFailed'),
-  'skipped-arrivals': counted('Requests that were never sent', 'total.skipped'),
-  'request-errors': counted('Failed requests', 'total.errors'),
-  'slow-network': (_, { cause }) => ({ title: 'The network between the members is slow', text: cause!.evidence[0] }),
+  'proposals-failed': counted('Some Raft proposals failed', 'Failed proposals', 'server.proposalsFailed'),
+  'skipped-arrivals': counted('Some requests were never sent', 'Skipped requests', 'total.skipped'),
+  'request-errors': counted('Some requests failed', 'Failed requests', 'total.errors'),
+  'slow-network': (_, { cause }) => ({ title: 'The peer network is slow', text: cause!.evidence[0] }),
   'shared-disk': (_, { run }) => ({
-    title: 'One member alone may be fast enough on this disk',
+    title: 'This disk may be sufficient for a single member',
     text: `${sharedDiskText(run.target.members)}.`,
     next: remedyText('shared', { hasLinks: !!run.target.links }),
   }),

@@ -16,10 +16,10 @@ export const STEPS = {
   // Only `run` sends from other machines, and only to a cluster that they can reach.
   strongerGenerator: ({ command, target }) =>
     target.kind === 'endpoints' && /^etcdmark run (?!.*--(hosts|kubernetes)\b)/.test(command)
-      ? { text: 'Send the load from other machines', options: { '--hosts': 'HOST,HOST', '--generators': false } }
-      : { text: 'Run it on a machine with more CPUs', options: {} },
+      ? { text: 'Generate the load from other hosts', options: { '--hosts': 'HOST,HOST', '--generators': false } }
+      : { text: 'Rerun on a host with more CPUs', options: {} },
   longer: ({ durationS }) => ({
-    text: 'Run longer',
+    text: 'Rerun with a longer duration',
     options: { '--duration': `${Math.max(STEADY_AFTER_S, 2 * Math.round(durationS))}s` },
   }),
   realEtcd: () => ({ text: 'To measure etcd itself', options: { '--etcd': 'etcd', '--disk-model': false } }),

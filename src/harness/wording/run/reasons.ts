@@ -13,7 +13,7 @@ import {
 } from '../../results/run/index.ts';
 import { fullVolumeText, type MeasuredRun, type Probe, type Reason, type Threshold } from '../../results/run/index.ts';
 import { capitalized, percentileOf, wrongAnswers } from '../../results/run/index.ts';
-import { checkNames, checkRow, MORE_CPUS, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
+import { checkNames, checkRow, remedyText, rowText, sharedDiskText } from '../disk-checks.ts';
 import { shortageWords, unsafeWords, wordedCheck } from '../disk-checks.ts';
 import { worded, type Wording } from '../wording.ts';
 
@@ -26,18 +26,18 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
   'nothing-measured': () => ({ note: NOTHING_MEASURED }),
   'cut-short': (_, { warnings }) => {
     const why = warnings?.find(({ code }) => code === 'cut-short')?.text ?? 'the run was cut short';
-    return { note: `${capitalized(why)}; the report covers what was measured until then.` };
+    return { note: `${capitalized(why)}. The results are partial.` };
   },
-  'volume-full': (_, run) => ({ note: `This load says nothing about the target, because ${fullVolumeText(run)}.` }),
+  'volume-full': (_, run) => ({ note: `The results are not valid, because ${fullVolumeText(run)}.` }),
   audit: ({ verdict }, { audit }) => ({
     note:
       verdict === 'pass'
-        ? `The final audit found all ${formatCount(audit!.acknowledgedWrites)} acknowledged writes.`
-        : `The target gave a wrong answer: ${wrongAnswers(audit!)[0]!.replace(/\.+$/, '')}.`,
+        ? `Consistency check passed: all ${formatCount(audit!.acknowledgedWrites)} acknowledged writes were found.`
+        : `Consistency check failed: ${wrongAnswers(audit!)[0]!.replace(/\.+$/, '')}.`,
   }),
   probe: (_, { disk }) => probeWords(disk!),
   'modelled-fault': ({ verdict }, { target }) => ({
-    note: `The real disk failed: ${target.diskModelFault!.text}.${verdict === 'fail' ? '' : ' To judge it for this load, probe it with --profile.'}`,
+    note: `The disk behind this model failed its probe: ${target.diskModelFault!.text}.${verdict === 'fail' ? '' : ' To evaluate that disk for this workload, probe it with --profile.'}`,
   }),
   'unsafe-volume': ({ unsafe }) => ({ note: `${unsafeWords(unsafe).text}.`, next: unsafeWords(unsafe).next }),
   'member-disk': ({ check }, { target }) => {
@@ -62,11 +62,11 @@ const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
       next,
     };
   },
-  'metrics-end': ({ members }) => ({ note: `The metrics of ${members.join(', ')} end before the run does.` }),
+  'metrics-end': ({ members }) => ({ note: `Metrics from ${members.join(', ')} stopped before the end of the run.` }),
   'no-metrics': ({ members }, { target }) => ({
     note: target.isBehindProxy
       ? "The endpoint is etcd's grpc-proxy, which hides the members and their disks. Add the address of one member to --endpoints."
-      : `There are no disk metrics of ${members.join(', ') || 'the members'}.${target.kind === 'endpoints' ? ' Give the address of their metrics with --metrics-endpoints.' : ''}`,
+      : `No disk metrics were collected from ${members.join(', ') || 'the members'}.${target.kind === 'endpoints' ? ' Set --metrics-endpoints to the metrics addresses.' : ''}`,
   }),
 };
 
@@ -82,12 +82,15 @@ function probeWords(probe: Probe): Words {
   const checks = checksOf(probe);
   const check = probe.verdict === 'pass' ? checks.find(({ id }) => id === 'wal-fsync')! : checks[0];
   const opening = {
-    pass: `The disk under ${probe.path} passed its probe`,
-    fail: `The disk under ${probe.path} ${checkNames(check.id).fault}`,
+    pass: `The disk at ${probe.path} passed its probe`,
+    fail: `The disk at ${probe.path} ${checkNames(check.id).fault}`,
     inconclusive: `The probe of ${probe.path} is inconclusive, because ${check.because}`,
   }[probe.verdict];
   return { note: `${opening}. ${check.text}.`, next: probe.next };
 }
+
+/** Does not blame other processes: the run's own members and generators can be what keeps the CPUs busy. */
+const MORE_GENERATOR_CPU = 'Run the load generator on a host with more idle CPU.';
 
 const EXCUSES: Wording<Excuse, Record<'note' | 'next', string>, MeasuredRun> = {
   'short-of-cpu': ({ shortage }) => {
@@ -99,16 +102,16 @@ const EXCUSES: Wording<Excuse, Record<'note' | 'next', string>, MeasuredRun> = {
     next: remedyText('shared', { hasLinks: target.links !== undefined }),
   }),
   'late-generator': ({ measured }) => ({
-    note: `The load generator was up to ${formatMs(measured)} late (p99), so the target may have met the limit.`,
-    next: MORE_CPUS,
+    note: `The load generator lagged by up to ${formatMs(measured)} (p99), so the target may have met the limit.`,
+    next: MORE_GENERATOR_CPU,
   }),
   'only-generator-slow': () => ({
-    note: 'The members answered other reads quickly meanwhile, so the target may have met its limits.',
-    next: MORE_CPUS,
+    note: 'The load generator lagged while the members answered other reads quickly, so the target may have met its limits.',
+    next: MORE_GENERATOR_CPU,
   }),
   'generator-at-limit': (_, { generator: { because = [] } }) => ({
-    note: `The load generator was at its limit${because.length === 0 ? '' : ` (${because.map(({ text }) => text).join('; ')})`}, so the target may manage this rate.`,
-    next: MORE_CPUS,
+    note: `The load generator was saturated${because.length === 0 ? '' : ` (${because.map(({ text }) => text).join('; ')})`}, so the target may be able to sustain this rate.`,
+    next: MORE_GENERATOR_CPU,
   }),
 };
 
@@ -143,31 +146,26 @@ export function metricName(path: string): string {
   const [, scope, figure = ''] = /^(total|operations\..+?)\.(\w+Ms\.[\w.]+|\w+)$/.exec(path) ?? [];
   const name = FIGURE_NAMES[figure] ?? percentileName(figure);
   if (scope === undefined || name === undefined) return STORAGE_NAMES[path] ?? path;
-  return scope === 'total' ? name : `${name} of ${scope.slice('operations.'.length)}`;
+  return scope === 'total' ? name : `${name} (${scope.slice('operations.'.length)})`;
 }
 
 function percentileName(figure: string): string | undefined {
   const [, kind, name = ''] = /^(response|service)Ms\.(.+)$/.exec(figure) ?? [];
   const percentile = percentileOf(name);
-  return percentile === undefined ? undefined : `${capitalized(kind!)} time p${percentile}`;
+  return percentile === undefined ? undefined : `${kind === 'service' ? 'Service time' : 'Latency'} p${percentile}`;
 }
 
 const FIGURE_NAMES: Readonly<Record<string, string>> = {
   completedShare: 'Completed requests',
   errorShare: 'Failed requests',
   errors: 'Errors',
-  skipped: 'Requests never sent',
+  skipped: 'Skipped requests',
   ratePerS: 'Throughput',
-  ...timeNames('response'),
-  ...timeNames('service'),
+  'responseMs.max': 'Max latency',
+  'responseMs.stdDev': 'Latency standard deviation',
+  'serviceMs.max': 'Max service time',
+  'serviceMs.stdDev': 'Service time standard deviation',
 };
-
-function timeNames(kind: string): Record<string, string> {
-  return {
-    [`${kind}Ms.max`]: `Longest ${kind} time`,
-    [`${kind}Ms.stdDev`]: `Standard deviation of the ${kind} time`,
-  };
-}
 
 export function withNext({ text, next }: Pick<Reason, 'text' | 'next'>): string {
   return next === undefined ? text : `${text} ${next}`;
