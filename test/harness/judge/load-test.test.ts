@@ -42,14 +42,16 @@ describe('with only own thresholds', () => {
   it('a met one passes on a slow disk, which becomes a note', async () => {
     const run = limited(member(40)(oneToHundredMs(RUN)), 96);
     expect([runResult(run).verdict, only(run).verdict]).toEqual(['fail', 'pass']);
-    expect(await render(only(run), 'text', { summary: true })).toMatch(/95% of requests.*Not judged: WAL fsync/s);
+    expect(await render(only(run), 'text', { summary: true })).toMatch(
+      /p95 latency.*Ignored \(--only-thresholds\): WAL fsync/s,
+    );
     expect(await render(only(run), 'junit')).toContain('failures="0" skipped="0"');
   });
 
   it('a missed one fails beside a busy CPU', async () => {
     const run = limited(busy(oneToHundredMs(RUN)), 90);
     expect([runResult(run).verdict, only(run).verdict]).toEqual(['inconclusive', 'fail']);
-    expect(await render(only(run), 'junit')).toMatch(/<failure message="Response time p95/);
+    expect(await render(only(run), 'junit')).toMatch(/<failure message="Latency p95/);
   });
 
   it('a lost write fails, and nothing passes without requests or a whole run', () => {
@@ -78,7 +80,7 @@ it.each([
   [11.5, false],
 ])('a load of 10.7 s that takes %d s fell behind: %s', async (tookS, isBehind) => {
   const text = await shown({ ...total({ ratePerS: 161 })(RUN), schedule: { plannedS: 10.7, plannedPerS: 540, tookS } });
-  expect(text.includes('meant to send 540/s for 10.7 s, but reached only 161/s and took 36 s')).toBe(isBehind);
+  expect(text.includes('fell behind schedule: 161/s for 36 s instead of 540/s for 10.7 s')).toBe(isBehind);
   expect(text).toContain('540/s planned');
 });
 
@@ -120,10 +122,13 @@ describe('a search', () => {
   });
 
   it.each([
-    [byDisk(6.39), 'The target sustains 6.3× the request rate. The disk limits it.'],
-    [byGenerator, 'The target sustains at least 6.3× the request rate. The load generator could not send more.'],
-    [byDisk(0.25), 'The target sustains only 0.25× the request rate. The disk limits it.'],
-    [{ ...byGenerator, factor: 0 }, 'The headroom is unknown, because no trial was conclusive.'],
+    [byDisk(6.39), 'The target sustains 6.3× the request rate. The bottleneck is the disk.'],
+    [
+      byGenerator,
+      'The target sustains at least 6.3× the request rate. The load generator could not send a higher rate.',
+    ],
+    [byDisk(0.25), 'The target sustains only 0.25× the request rate. The bottleneck is the disk.'],
+    [{ ...byGenerator, factor: 0 }, 'The headroom is unknown, because the trial at the lowest rate was inconclusive.'],
   ])('opens with its answer for %j', async (headroom, text) => {
     const objects = { kinds: [], burstFactor: 1, jobs: { atOnce: 200, parts: [] } };
     expect(await shown({ ...searched(headroom), facts: { objects } })).toContain(`PASS ${text}`);
@@ -180,7 +185,7 @@ describe('the page', () => {
       'wal-fsync',
     ]);
     expect(page.replace(/<[^>]+>/g, ' ').replace(/\s+/g, ' ')).toMatch(
-      /limit of 150 ms for p95.*limit of 10 ms.*slow fsync m1 3 1 s/,
+      /150 ms limit \(p95\).*10 ms limit.*slow fsync m1 3 1 s/,
     );
   });
 

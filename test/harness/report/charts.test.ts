@@ -114,7 +114,7 @@ describe('charts', () => {
     };
     const chart = kneeChart(buildRun({ durationS: 1, changes: { knee } }));
     expect(chart!.table.rows.map((row) => row.at(-1))).toEqual(['yes', 'no: p99 must be below 50 ms']);
-    expect(await draw(chart!, 'wide', 'x')).toContain('the objective is met up to 1,000/s');
+    expect(await draw(chart!, 'wide', 'x')).toContain('The SLO (p99 &lt; 50 ms) is met up to 1,000/s');
     expect(chart!.table.note).toContain('σ 0.02 (0.01 to 0.03)');
   });
 

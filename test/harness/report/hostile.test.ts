@@ -76,6 +76,6 @@ describe('a summary', () => {
     const warnings = violations.map((text) => ({ code: 'x', text }));
     const summary = await markdownOf(runResult({ ...long, disk: { ...long.disk, warnings } }));
     expect(summary.length).toBeLessThan(300_000);
-    expect(summary).toContain('The rest is in report.html');
+    expect(summary).toContain('See report.html for the full report');
   });
 });

@@ -38,7 +38,7 @@ describe('progress on a terminal', () => {
     progress.begin(PROBE);
     expect(line()).toBe('░░░░░░░░░░ step 1 of 2 · probing the disk · about 100 s left');
     wait(30);
-    expect(line()).toBe('███░░░░░░░ step 1 of 2 · probing the disk · about 70 s left · 30 s so far');
+    expect(line()).toBe('███░░░░░░░ step 1 of 2 · probing the disk · about 70 s left · 30 s elapsed');
   });
 
   it('takes the time left from the work, if that knows better', () => {
@@ -55,7 +55,7 @@ describe('progress on a terminal', () => {
     progress.update({ phase: 'wal', elapsedS: 1, p99Ms: 8.4, maxMs: 31 });
     progress.note('near a limit');
     progress.hide();
-    const probing = 'wal\np99 8.4 ms   longest sync 31 ms';
+    const probing = 'wal\np99 8.4 ms   max fsync 31 ms';
     expect(written.slice(1)).toEqual([
       CLEAR + UP + probing,
       `${CLEAR + UP}near a limit\n`,
@@ -68,10 +68,10 @@ describe('progress on a terminal', () => {
     const { progress, written, wait, line } = setUp();
     progress.update({ phase: 'connecting', elapsedS: 0 });
     wait(3);
-    expect(line()).toBe('connecting · 3 s so far');
+    expect(line()).toBe('connecting · 3 s elapsed');
     progress.begin(LOAD);
     wait(125);
-    expect(line()).toBe('██████████ step 2 of 2 · sending the load · 2 min 5 s so far');
+    expect(line()).toBe('██████████ step 2 of 2 · sending the load · 2 min 5 s elapsed');
     expect(written.filter((text) => /\b0 s/.test(text))).toEqual([]);
   });
 
@@ -129,7 +129,7 @@ describe('progress in a log', () => {
     progress.begin(LOAD);
     expect(written).toEqual([
       'step 1 of 2 · probing the disk · about 100 s left\n',
-      'step 1 of 2 · trial 29 · about 70 s left · 30 s so far\n',
+      'step 1 of 2 · trial 29 · about 70 s left · 30 s elapsed\n',
       'step 2 of 2 · sending the load · about 40 s left\n',
     ]);
   });
@@ -142,7 +142,7 @@ describe('progress in a log', () => {
       wait(1);
     }
     expect(
-      written.map((text) => /(\d+) s so far · 12,345 req\/s · p50 .* fsync p99 13.9 ms\n$/.exec(text)?.[1]),
+      written.map((text) => /(\d+) s elapsed · 12,345 req\/s · p50 .* fsync p99 13.9 ms\n$/.exec(text)?.[1]),
     ).toEqual([undefined, '10', '20', '30']);
   });
 

@@ -39,7 +39,7 @@ describe('every report of a Run', () => {
     const knee = { slo: 'p99<50ms', maxRatePerS: 1_000, intervalPerS: [1_000, 1_200] as [number, number], points: [] };
     for (const text of await texts({ ...run, knee })) {
       expect(text).toContain('1,000/s');
-      expect(text).toMatch(/meets p99(<|&lt;|\\<)50ms; 1,200\/s misses a limit/);
+      expect(text).toMatch(/meets p99(<|&lt;|\\<)50ms; 1,200\/s does not pass/);
     }
   });
 
@@ -61,7 +61,7 @@ describe('every report of a Run', () => {
       ],
     });
     for (const text of await texts(kept)) {
-      expect(text).toContain('The verdict was inconclusive when the run was measured.');
+      expect(text).toContain('The recorded verdict is inconclusive.');
       expect(text).toContain('An old finding');
       expect(text).not.toContain('heartbeat-interval');
     }
@@ -90,7 +90,7 @@ describe('the page about runs', () => {
   it('shows the worst verdict of several runs', async () => {
     const slow = upgraded(buildRun({ durationS: 2, fsyncMedianMs: 30, changes: { verdict: 'fail' } }));
     expect(await pageOf(runsOf([run, run]))).toMatch(/<h1>All 2 runs passed\.<\/h1>/);
-    expect(await pageOf(runsOf([run, slow]))).toMatch(/<h1>1 of 2 runs failed\.<\/h1>.*The disk under .* is too slow/s);
+    expect(await pageOf(runsOf([run, slow]))).toMatch(/<h1>1 of 2 runs failed\.<\/h1>.*The disk at .* is too slow/s);
   });
 
   it('shows a run without load', async () => {
@@ -115,9 +115,7 @@ describe('the terminal', () => {
 
   it('gets one line for each load, which does not depend on the disk probe', () => {
     const disk = buildProbe({ changes: { verdict: 'inconclusive' } });
-    expect(loadLine(upgraded({ ...stored, disk, verdict: 'inconclusive' }))).toMatch(
-      /^✓ \S+: 99% of requests took under [\d.]+ ms$/,
-    );
+    expect(loadLine(upgraded({ ...stored, disk, verdict: 'inconclusive' }))).toMatch(/^✓ \S+: p99 latency [\d.]+ ms$/);
   });
 });
 

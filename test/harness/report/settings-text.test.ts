@@ -36,12 +36,12 @@ describe('settings to paste', () => {
     [260, true, true],
   ])('for OpenShift at %d ms choose the slower profile: %s, and say that it is too short: %s', (rttMs, ...expected) => {
     const text = textFor('openshift', rttMs);
-    expect([/^oc patch .*"Slower"/m.test(text), text.includes('not enough')]).toEqual(expected);
+    expect([/^oc patch .*"Slower"/m.test(text), text.includes('not sufficient')]).toEqual(expected);
     expect(text).not.toContain('Standard');
   });
 
   it.each([
-    [8, /^# Change nothing/],
+    [8, /^# No changes needed/],
     [10, /^# The quota must be 10 GiB/],
   ])('for OpenShift, whose quota is 8 GiB, say of %d GiB: %s', (size, text) => {
     const quota = { setting: 'quota-backend-bytes', answer: 'change', recommended: size * GIB } as const;
@@ -74,6 +74,6 @@ describe('a healthy cluster', () => {
       quotaBackendBytes: 2 * GIB,
       snapshotCount: 10_000,
     });
-    expect(pasteText(advised(run, rtt(rttMs)).recommendations, 'k3s')).toMatch(/^# Change nothing/);
+    expect(pasteText(advised(run, rtt(rttMs)).recommendations, 'k3s')).toMatch(/^# No changes needed/);
   });
 });

@@ -36,16 +36,20 @@ it.each<[Settings, Facts, RegExp]>([
   [
     OWN,
     {},
-    /Keep the current values \(250 ms heartbeat, 2.5 s election timeout\). Assumes .* 15 ms .* Quota Keep 4 GiB/,
+    /Keep the current values \(250 ms heartbeat, 2.5 s election timeout\). Assumes .* 15 ms\. .* Quota Keep 4 GiB/,
   ],
   [
     timeouts(100, 1000),
     apart(300),
-    /Set 300 ms heartbeat, 3 s election timeout \(now 100 ms and 1 s\).* needs 10 round trips/,
+    /Set 300 ms heartbeat, 3 s election timeout \(now 100 ms and 1 s\).* at least 10× the peer RTT/,
   ],
-  [timeouts(100, 2000), apart(150), /Keep the current values .* Based on a round trip of 150 ms/],
-  [timeouts(500, 1500), apart(1), /500 ms heartbeat, 2.5 s election timeout .* needs 5 heartbeats of 500 ms/],
-  [{}, apart(1), /Keep the defaults .* round trip of 1 ms .* Quota 2 GiB/],
+  [timeouts(100, 2000), apart(150), /Keep the current values .* Based on a peer RTT of 150 ms/],
+  [
+    timeouts(500, 1500),
+    apart(1),
+    /500 ms heartbeat, 2.5 s election timeout .* at least 5× the heartbeat interval of 500 ms/,
+  ],
+  [{}, apart(1), /Keep the defaults .* peer RTT of 1 ms\. Quota 2 GiB/],
   [
     { quotaBackendBytes: 2 * GIB },
     { plannedQuotaBytes: 4 * GIB },
@@ -63,13 +67,13 @@ it.each<[Settings, Facts, RegExp]>([
 
 it('assumes one region and leaves room for custom resources, if it knows neither', () => {
   expect(inShort(started({ expectedDbBytes: GIB }))).toMatch(
-    /Keep the defaults .* up to 15 ms .* add --peer .* Quota 8 GiB. This leaves room for custom resources/,
+    /Keep the defaults .* up to 15 ms\. .* add --peer .* Quota 8 GiB. This leaves room for custom resources/,
   );
 });
 
 it('advises the same for a measured round trip as for an assumed one', async () => {
   expect(inShort(started(apart(130)))).toContain('130 ms heartbeat, 1.3 s election timeout');
-  expect(words(await render(started(), 'markdown'))).toContain('several regions (130 ms) | 130 ms | 1.3 s |');
+  expect(words(await render(started(), 'markdown'))).toContain('multi-region (130 ms) | 130 ms | 1.3 s |');
 });
 
 it.each([{}, { ...apart(300), plannedQuotaBytes: 4 * GIB }])(
@@ -83,7 +87,7 @@ it.each([{}, { ...apart(300), plannedQuotaBytes: 4 * GIB }])(
 it('blames the disk for a timeout that must outlast its stall', () => {
   const disk = buildProbe({ medianMs: 900, samples: 50, changes: { verdict: 'fail' } });
   for (const run of [runWith(timeouts(100, 1000), apart(1), { disk }), started({}, { disk })])
-    expect(inShort(run)).toMatch(/needs to outlast a sync of .*fix the disk first/);
+    expect(inShort(run)).toMatch(/must cover an fsync stall of .*fix the disk first/);
 });
 
 it('says keep exactly if the advice does', () => {

@@ -152,6 +152,6 @@ it('keeps a warning among many limits that pass', async () => {
   const row = { name: 'Longest stall', value: '155 ms', limit: 'must be below 900 ms' };
   const warning = { metric: 'server.stall', verdict: 'pass', isWarning: true, text: '', row } as const;
   expect(await summaryOf({ ...run, reasons: [...run.reasons!, warning] })).toMatch(
-    /! Longest stall[^]*✓ \d+ more limits/,
+    /! Longest stall[^]*✓ \d+ more checks/,
   );
 });

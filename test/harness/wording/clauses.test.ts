@@ -17,6 +17,6 @@ it.each([
 
 it('says why a rate was not held', () => {
   const reason = { metric: 'total.errors', verdict: 'fail', text: 'One request failed.' } as const;
-  expect(missText({ reason, limit: 'generator', isLowerBound: true })).toBe('the load generator was at its limit');
+  expect(missText({ reason, limit: 'generator', isLowerBound: true })).toBe('the load generator was saturated');
   expect(missText({ reason, limit: 'etcd', isLowerBound: false })).toBe('one request failed');
 });

@@ -70,8 +70,8 @@ it('words each reason and finding', () => {
 });
 
 it.each([
-  ['leader-disk', /^Move the data of \S+ to a faster disk/],
-  ['follower-disks', /^Move the data of \S+ and \S+ to a faster disk/],
+  ['leader-disk', /^Move \S+ to a faster, dedicated disk/],
+  ['follower-disks', /^Move \S+ and \S+ to a faster, dedicated disk/],
   ['links', /^Move the members closer/],
   ['cpu-limit', /^Remove the CPU limit of/],
   ['generator', /^Give the load generator more CPU/],
@@ -84,7 +84,7 @@ it.each([
 it('says first that a disk was simulated, and how far its model can be trusted', () => {
   const target = { kind: 'bundled', diskModel: 'io2', diskModelConfidence: 'low' } as const;
   const run = runResult(loaded({ target, ...syncs({ 32: 1000 }) }));
-  expect(runHeadline(run)).toMatch(/^On the simulated disk io2 \(a model from promises/);
+  expect(runHeadline(run)).toMatch(/^Simulated disk: io2 \(based on vendor claims/);
   expect(JSON.stringify(run.findings)).not.toContain('valid for etcd');
 });
 
@@ -93,13 +93,13 @@ const textOf = (run: Run): string => renderText(runResult(run)).replace(/\s+/g, 
 describe('the report', () => {
   it('gives the cause in its first sentence, then its remedy, then a row for each limit', () => {
     expect(textOf(recorded('cpu-limit'))).toMatch(
-      /^✗ FAIL The target misses a limit under the load of event-flood \(\S+\), because \S+ gets too little CPU time\. What to do: remove the CPU limit .* ✗ Response time p99 [\d.]+ s must be below 50 ms .* ✓ Errors 0 /,
+      /^✗ FAIL event-flood \(\S+\) failed: \S+ gets too little CPU time\. Next: remove the CPU limit .* ✗ Latency p99 [\d.]+ s must be below 50 ms .* ✓ Errors 0 /,
     );
   });
 
   it('keeps other advice out of the answer', () => {
     const run = recorded('links');
-    const [answer, rest] = textOf({ ...run, target: { ...run.target, members: 4 } }).split('Other advice');
+    const [answer, rest] = textOf({ ...run, target: { ...run.target, members: 4 } }).split('Other findings');
     expect([answer, rest].map((part) => part!.includes('4 members tolerate'))).toEqual([false, true]);
   });
 
@@ -109,14 +109,14 @@ describe('the report', () => {
     const text = renderText(
       upgraded({ ...run, findings: [{ ...finding, because: [], title: 'The metrics are missing' }] }),
     );
-    expect(text).toMatch(/because\s+the\s+disk\s+of/);
+    expect(text).toMatch(/failed:\s+the\s+disk\s[^]*?\son\s/);
     expect(text).not.toMatch(/metrics are missing/);
   });
 
   it('draws where the time went only if requests were slow, and says what was not measured', async () => {
     const page = (run: Run): Promise<string> => render(runResult(run), 'html');
-    expect(await page(without(recorded('links'), /^cpu/))).toContain('Waiting for a CPU · not measured');
-    expect(await page(recorded('none'))).not.toContain('Where the time went');
+    expect(await page(without(recorded('links'), /^cpu/))).toContain('Waiting for CPU · not measured');
+    expect(await page(recorded('none'))).not.toContain('Latency breakdown');
   });
 });
 
@@ -124,9 +124,6 @@ it('has one first step for a disk that several members share', () => {
   const { cause } = runResult(loaded({ ...p99(200), ...syncs({ 64: 1000 }), target: { kind: 'etcd', members: 3 } }));
   expect(cause).toMatchObject({
     because: 'the disk is too slow for the 3 members that share it',
-    steps: [
-      'Run this again with --members 1.',
-      expect.stringMatching(/^If one member misses the limit too, move the data/),
-    ],
+    steps: ['Run this again with --members 1.', expect.stringMatching(/^If a single member also fails, move etcd/)],
   });
 });

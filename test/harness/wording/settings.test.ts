@@ -15,14 +15,14 @@ it.each(['heartbeat-interval', 'election-timeout'])('names the command that woul
 it('states the cost of a longer election timeout, also for each network', () => {
   expect(worded(remote, 'election-timeout', rtt(230)).cost).toMatch(/2\.3 s to 4\.6 s/);
   expect(worded(remote, 'election-timeout').cases![2]).toEqual({
-    when: 'several regions (130 ms)',
+    when: 'multi-region (130 ms)',
     recommended: 1300,
     cost: '1.3 s to 2.6 s',
   });
 });
 
 it.each<[string, RegExp, Run, Facts?]>([
-  ['election-timeout', /fdatasync p99 .*\nFix the slow disk first/, { ...remote, disk: slowDisk }],
+  ['election-timeout', /WAL fsync p99 .*\nFix the slow disk first/, { ...remote, disk: slowDisk }],
   ['quota-backend-bytes', /etcd recommends at most 8 GiB/, remote, { plannedQuotaBytes: 10 * GIB }],
   [
     'quota-backend-bytes',

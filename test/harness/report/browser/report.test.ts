@@ -83,6 +83,21 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
       await render({ schemaVersion: 1, kind: 'assessment', verdict: 'pass', runs }, 'html', { links }),
     );
     pages.set('assessment', pathToFileURL(assessment).href);
+    for (const [verdict, fsyncMedianMs] of [
+      ['pass', 1],
+      ['fail', 40],
+    ] as const) {
+      const disk = buildProbe({ medianMs: fsyncMedianMs, changes: { series: sustained.series, verdict } });
+      const loads = profiles.map((name) =>
+        upgraded(buildRun({ durationS: 8, name, fsyncMedianMs, changes: { disk, verdict } })),
+      );
+      const path = join(folder, `assessment-${verdict}.html`);
+      writeFileSync(
+        path,
+        await render({ schemaVersion: 1, kind: 'assessment', verdict, runs: loads }, 'html', { links }),
+      );
+      pages.set(`assessment-${verdict}`, pathToFileURL(path).href);
+    }
     const gate = await readResult(join(import.meta.dirname, '../../../golden/released/087bb78/gate.json'));
     for (const result of [gate, await plan({ nodes: 300, provider: 'aws' })]) {
       const path = join(folder, `${result.kind}.html`);
@@ -182,13 +197,13 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
   it('has the sections in order', async () => {
     await withPage('healthy', { width: 1440 }, async (page) => {
       expect(await page.locator('h1, h2').allInnerTexts()).toEqual([
-        expect.stringMatching(
-          /^The target handled the load of kubectl-apply-storm: 99% of requests took under .* ms\.$/,
-        ),
-        'Over time',
+        expect.stringMatching(/^kubectl-apply-storm passed: p99 latency .* ms\.$/),
+        'Throughput and latency',
         'Recommended etcd settings',
-        'Evidence',
-        'Run it again',
+        'Requests',
+        'Latency distribution',
+        'Details',
+        'Reproduce this result',
       ]);
     });
   });
@@ -268,20 +283,21 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
   });
 
   it.each([
-    ['healthy', 'p50'],
-    ['awkward', 'p50'],
-    ['assessment', 'WAL fsync p99'],
-  ])('%s: %s, p99 and errors are visible on a phone', async (name, first) => {
+    ['healthy', ['p50', 'p99', 'Errors']],
+    ['awkward', ['p50', 'p99', 'Errors']],
+    ['assessment', ['WAL fsync p99', 'Errors']],
+    ['assessment', ['p50', 'p95', 'p99', 'Max']],
+  ])('%s: the columns %j are visible on a phone', async (name, columns) => {
     await withPage(name, { width: 400, folded: true }, async (page) => {
-      const edges = await page.evaluate(columnEdges, [first, 'p99', 'Errors']);
-      expect(edges).toHaveLength(3);
+      const edges = await page.evaluate(columnEdges, columns);
+      expect(edges).toHaveLength(columns.length);
       for (const edge of edges) expect(edge).toBeLessThanOrEqual(400);
     });
   });
 
   it('shows the last column of a table with long names', async () => {
     await withPage('kinds', { width: 1200, folded: true }, async (page) => {
-      const table = page.getByRole('region', { name: 'By kind of request' });
+      const table = page.getByRole('region', { name: 'By request type' });
       const [frame, content] = [await table.boundingBox(), await table.locator('table').boundingBox()];
       expect(content!.width).toBeLessThanOrEqual(frame!.width);
     });
@@ -307,6 +323,43 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     await page.emulateMedia({ colorScheme: 'dark' });
     expect(await seriousOf({ runOnly: ['color-contrast', 'link-in-text-block'] })).toEqual([]);
   });
+
+  it.each(['assessment-pass', 'assessment-fail'])(
+    '%s: shows each chart once, even with all details open',
+    async (name) => {
+      await withPage(name, { width: 1440 }, async (page) => {
+        // The description has the chart's figures, so it also reveals a copy under another title.
+        for (const selector of ['figure h4', 'figure .wide desc']) {
+          const texts = await page.locator(selector).allTextContents();
+          expect(texts.length).toBeGreaterThan(2);
+          expect([...new Set(texts)]).toEqual(texts);
+        }
+      });
+    },
+  );
+
+  it.each(['assessment-pass', 'assessment-fail'])(
+    '%s: prints its main sections on at most four pages',
+    async (name) => {
+      await withPage(name, { width: 1440, folded: true }, async (page) => {
+        await page.emulateMedia({ media: 'print' });
+        for (const selector of [
+          'h1',
+          '.checks',
+          '.facts',
+          '#workloads table',
+          '#disk-series .wide',
+          '#disk-fsync .wide',
+        ])
+          expect(await page.locator(selector).first().isVisible(), selector).toBe(true);
+        const margin = { top: '1cm', right: '1cm', bottom: '1cm', left: '1cm' };
+        for (const format of ['A4', 'Letter']) {
+          const pdf = (await page.pdf({ format, margin })).toString('latin1');
+          expect(pdf.match(/\/Type \/Page\b/g)?.length, format).toBeLessThanOrEqual(4);
+        }
+      });
+    },
+  );
 
   it('prints on white, with the data tables', async () => {
     await withPage('healthy', { width: 1440, dark: true }, async (page) => {
