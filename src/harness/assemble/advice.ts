@@ -1,4 +1,4 @@
-/** The advice on settings that results store. */
+/** Builds the etcd setting recommendations that are stored in results. */
 import { capacity } from '../judge/capacity.ts';
 import type { Case } from '../judge/evidence.ts';
 import { timeouts, timeoutsForPeers, type ProbedPeer } from '../judge/timeouts.ts';
@@ -13,12 +13,12 @@ export function peerTimeouts(probes: readonly Probe[], peers: readonly ProbedPee
   return timeoutsForPeers(probes, peers).map(recommendation);
 }
 
-/** The probe with the round trips to its peers, and the timeouts that follow from both. */
+/** Adds the peer RTTs to a probe, with the timeouts recommended for that disk and network. */
 export function withPeers(probe: Probe, peers: readonly ProbedPeer[]): Probe {
   return peers.length === 0 ? probe : { ...probe, peers: [...peers], timeouts: peerTimeouts([probe], peers) };
 }
 
-/** The timeouts that a probe stores, or else those for its peers. */
+/** Returns the probe's stored timeouts, or derives them from its peer RTTs. */
 export function probeTimeouts(probe: Probe): Recommendation[] {
   return probe.timeouts ?? peerTimeouts([probe], probe.peers ?? []);
 }

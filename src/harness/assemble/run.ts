@@ -1,4 +1,4 @@
-/** Makes the stored run from what was measured and judged. */
+/** Builds the stored run result from the measurements and the judge's rulings. */
 import { definedOf } from '../../common/base/defined.ts';
 import { decidingReason } from '../judge/assessment.ts';
 import { quotaForLoad } from '../judge/capacity.ts';
@@ -41,7 +41,7 @@ export function runResult(measured: MeasuredRun): Run {
   return { ...run, ...definedOf({ phases: run.phases?.map((phase) => withBottleneck(phase, run)) }) };
 }
 
-/** The Run with its cause and advice, also for `facts` that were unknown when it was measured. Its verdict and reasons stay. */
+/** Recomputes a run's cause, findings and recommendations, optionally with new `facts`. The verdict and reasons do not change. */
 export function advised({ cause: _stored, ...stored }: Run, facts?: Facts): Run {
   const run = facts === undefined ? stored : { ...stored, facts: { ...stored.facts, ...facts } };
   const context = { run, facts: run.facts ?? {} };
@@ -59,12 +59,12 @@ export function advised({ cause: _stored, ...stored }: Run, facts?: Facts): Run 
     ...run,
     ...definedOf({ cause }),
     findings: judgeFindings(run, explained).map((found) => wordedFinding(found, about)),
-    // A run whose volume ran full shows nothing about the settings.
+    // A run that filled its volume is no basis for recommendations.
     recommendations: fullVolumeText(run) === undefined ? runRecommendations(context) : [],
   };
 }
 
-/** A phase has the cause of its run, unless its requests met every limit. */
+/** A phase inherits the run's cause, unless the phase met every limit. */
 function withBottleneck(phase: Phase, run: Run): Phase {
   const { total, operations = {} } = phase;
   if (total === undefined) return phase;
@@ -83,7 +83,7 @@ function grounds({ responseMs: { p99: value } }: Run['total'], cause: RunCause |
   return [...texts.map((text) => ({ text })), ...p99];
 }
 
-/** The advice that a Run stores. It is given anew if an earlier release stored a value that would do harm. */
+/** Returns the stored recommendations, or recomputes them if an earlier release stored a harmful value. */
 export function harmlessAdvice(run: Run): Recommendation[] {
   const isHarmful = run.recommendations.some(({ setting, unit, current, recommended }) => {
     const least = Math.max(Number(current), unit === 'bytes' ? (run.server.dbSizeBytes ?? 0) : 0);

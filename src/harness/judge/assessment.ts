@@ -1,4 +1,4 @@
-/** What several judged runs say together. */
+/** Combines the verdicts and recommendations of several runs. */
 import { checksOf, worstFirst, worstVerdict, wrongAnswers } from '../results/run/index.ts';
 import type { Decision, Probe, Reason, Recommendation, Run, Sizing, Verdict } from '../results/run/index.ts';
 import { lacksSamples, leaning } from './disk/checks.ts';
@@ -9,7 +9,8 @@ import { combineSizings } from './sizing.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 /**
- * The worst check of the probe and the loads decides. Of those that pass, only the WAL speaks of the disk. Undefined if nothing does.
+ * Returns the worst check across the probe and the workloads, if any. Among a workload's passing checks, only WAL fsync is evidence
+ * about the disk.
  */
 export function decidingReason(runs: readonly Run[]): Decision | undefined {
   const probed = runs.find((run) => run.disk !== undefined);
@@ -17,7 +18,7 @@ export function decidingReason(runs: readonly Run[]): Decision | undefined {
     .toSorted((a, b) => (b.server.walFsyncMs.p99 ?? 0) - (a.server.walFsyncMs.p99 ?? 0))
     .flatMap((run) => {
       const all = loadReasons(run);
-      // The stored verdict holds, also if today's rules would excuse its reason.
+      // A stored failure stands, even if the current rules would excuse it.
       const reasons: Reason[] = loadVerdict(run) === 'fail' && all[0] ? [{ ...all[0], verdict: 'fail' }] : all;
       const counted = reasons.filter(
         ({ verdict, metric }) => verdict !== 'pass' || metric === DISK_METRICS['wal-fsync'],
@@ -28,28 +29,28 @@ export function decidingReason(runs: readonly Run[]): Decision | undefined {
   return worstFirst<Decision>([...ofProbe, ...ofLoads, ...missingLoads(runs)])[0];
 }
 
-/** The code of a warning in the last run of an assessment that ended early. */
+/** Warning code on the last run of an assessment that ended early. */
 export const LOADS_MISSING = 'loads-missing';
 
-/** Empty if the assessment had all its loads. */
+/** Returns an inconclusive reason if the assessment ended before all workloads ran. */
 export function missingLoads(runs: readonly Run[]): Reason[] {
   const warnings = runs.flatMap(({ warnings = [] }) => warnings.filter(({ code }) => code === LOADS_MISSING));
   return warnings.map(({ text }) => ({ metric: 'partial', verdict: 'inconclusive', text }));
 }
 
-/** A probe that stayed within its limits, but has too few samples to be sure, gets more from members on the same disk. */
+/** True if a probe was within its limits but had too few samples, and members on the same disk supplied enough. */
 function isSettledByMembers(probe: Probe, runs: readonly Run[]): boolean {
   if (probe.verdict !== 'inconclusive' || probe.partial) return false;
   const isWithin = checksOf(probe).every(
     (one) => one.verdict === 'pass' || (lacksSamples(one) && leaning(one) === 'pass'),
   );
   const areHealthy = runs.every((run) => isAsProbed(run) && loadVerdict(run) === 'pass');
-  // They stand in for a probe, so their pass must be as sure as one.
+  // The members' samples replace the probe's, so they must meet the same confidence level.
   const limitMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
   return isWithin && areHealthy && runs.some(({ server }) => sureVerdict(server.walFsyncMs, limitMs) === 'pass');
 }
 
-/** The load is inconclusive, and only for want of samples. */
+/** True if the workload is inconclusive only because it has too few samples. */
 export function needsMoreTime(run: Run): boolean {
   const open = loadReasons(run).filter(({ verdict }) => verdict !== 'pass');
   return run.disk?.verdict !== 'fail' && open.length > 0 && open.every(({ remedy }) => remedy === 'longer-load');
@@ -59,26 +60,26 @@ export function isOfProbe({ metric }: Pick<Reason, 'metric'>): boolean {
   return metric.startsWith('disk.');
 }
 
-/** What a Run shows apart from its disk probe; the decisive reasons first. */
+/** Returns a run's reasons without those of its disk probe, worst first. */
 export function loadReasons({ reasons = [] }: Run): Reason[] {
   return reasons.filter((reason) => !isOfProbe(reason));
 }
 
-/** The verdict of the Run, unless its disk probe can have spoiled that. */
+/** Returns the verdict of the workload alone, ignoring the disk probe. */
 export function loadVerdict(run: Run): Verdict {
-  // No stored verdict outweighs a lost write.
+  // A failed consistency check overrides any stored verdict.
   if (run.audit !== undefined && wrongAnswers(run.audit).length > 0) return 'fail';
   if (run.total.scheduled > 0 && (run.disk?.verdict ?? 'pass') === 'pass') return run.verdict;
   return worstVerdict(loadReasons(run).map(({ verdict }) => verdict));
 }
 
-/** The sizing for all workloads together. Undefined if a run has none. */
+/** Combines the sizings of all workloads. Returns undefined if any run lacks one. */
 export function sizingForAll(runs: readonly Run[]): Sizing | undefined {
   const [first, ...others] = runs.flatMap(({ facts }) => facts?.sizing ?? []);
   return first && others.length === runs.length - 1 ? combineSizings([first, ...others]) : undefined;
 }
 
-/** One recommendation for each setting, for an etcd that must handle all these workloads: the strictest that any of them needs. */
+/** Picks the strictest recommendation for each setting, so that one etcd can handle all the workloads. */
 export function adviceForAll(perRun: readonly (readonly Recommendation[])[]): Recommendation[] {
   const settings = [...new Set(perRun.flat().map(({ setting }) => setting))];
   return settings.map((setting) =>
@@ -89,7 +90,7 @@ export function adviceForAll(perRun: readonly (readonly Recommendation[])[]): Re
   );
 }
 
-/** Timeouts and quotas are raised. The retention and the snapshot count are lowered. */
+/** Stricter means higher for timeouts and the quota, and lower for the retention and the snapshot count. */
 function isStricter(a: Recommendation, b: Recommendation): boolean {
   if (!(a.setting in RAISED_ONLY)) return (a.need?.value ?? Infinity) < (b.need?.value ?? Infinity);
   return (Number(a.recommended) - Number(b.recommended) || (a.need?.value ?? 0) - (b.need?.value ?? 0)) > 0;

@@ -1,4 +1,4 @@
-/** The figures of the disk and the network on which advice rests. */
+/** Selects the disk and network measurements that recommendations are based on. */
 import { isMeasured } from '../results/run/index.ts';
 import type { Band, Facts, MeasuredRun, PeerRtt, Probe, Verdict } from '../results/run/index.ts';
 import { linkRttMs } from './peer-rtt.ts';
@@ -9,13 +9,13 @@ import { longestProbedMs } from './disk/stored.ts';
 import { bandOf } from './disk/percentile.ts';
 import type { Ruling } from './ruling.ts';
 
-/** What advice is based on. */
+/** The input to the recommendation rules. */
 export interface Case {
   readonly run: MeasuredRun;
   readonly facts: Facts;
 }
 
-/** A time in ms. `isInterpolated`: from a server's own histogram, which has only a few buckets. */
+/** A duration in ms and its origin. `isInterpolated` marks values from etcd's coarse histogram buckets. */
 export type Timed = { readonly measured: number } & (
   | Ruling<'probed-p99', { samples: number; path: string }>
   | Ruling<'members-p99', { diskModel: string | undefined; isInterpolated: boolean }>
@@ -25,10 +25,13 @@ export type Timed = { readonly measured: number } & (
   | Ruling<'probed-rtt', { address: string; rtt: PeerRtt; peers: number }>
 );
 
-/** The disk latency that all advice uses: from the probe, or from the members' metrics if there is none or they show a fault that it missed. */
+/**
+ * The fsync latency used for all recommendations. It comes from the probe, or from the members' metrics if there is no probe or they
+ * show a fault that the probe missed.
+ */
 export interface DiskFigure {
   readonly band: Band;
-  /** It is not certain whether the p99 is over the limit of a healthy disk. */
+  /** True if it is uncertain whether the p99 exceeds the limit for a healthy disk. */
   readonly isUndecided: boolean;
   readonly evidence: Timed;
 }
@@ -45,14 +48,14 @@ export function diskFigure({ run }: Case): DiskFigure | undefined {
   return figure(verdict, { id: 'members-p99', measured: walFsyncMs.p99, diskModel, isInterpolated });
 }
 
-/** The longest sync that was the fault of the disk, in the probe or under load. */
+/** Returns the longest fsync attributable to the disk, in the probe or under load. */
 export function longestSync(run: MeasuredRun): Timed {
   const measured = longestSyncMs(run);
   const probed = run.disk && longestProbedSync(run.disk);
   return probed !== undefined && probed.measured > measured ? probed : { id: 'members-longest', measured };
 }
 
-/** Slow syncs of an undecided probe do not count: they can come from other work on the machine. */
+/** Ignores the slow fsyncs of an inconclusive probe, because other processes may have caused them. */
 export function longestProbedSync(probe: Probe): Timed {
   const { verdict, path } = probe;
   return { id: 'probed-longest', measured: verdict === 'inconclusive' ? 0 : longestProbedMs(probe), path };
@@ -71,7 +74,7 @@ export function isOnOneMachine({ target }: MeasuredRun): boolean {
   return target.kind !== 'endpoints' || target.colocated === true;
 }
 
-/** The measured peer round trip. The members' own metric counts only if they run on different machines. */
+/** Returns the measured peer RTT. etcd's own metric is used only if the members run on different hosts. */
 export function peerRtt({ run, facts }: Case): Timed | undefined {
   if (facts.peerRtt !== undefined) {
     const { meanMs, source } = facts.peerRtt;
@@ -79,7 +82,7 @@ export function peerRtt({ run, facts }: Case): Timed | undefined {
     return { id: 'rtt', measured: meanMs, origin: isOfLinks ? 'links' : source };
   }
   const reads = run.target.kind === 'endpoints' ? confirmTimesMs(run) : [];
-  // etcd's own figure includes the time that a busy member needs to answer, and it comes only every 30 s.
+  // Prefer timed reads: etcd's metric includes a busy member's response time and is updated only every 30 s.
   if (reads.length > 1 && reads.length >= run.target.members) {
     const [leaderMs, farthestMs] = [Math.min(...reads), Math.max(...reads)];
     return { id: 'rtt', measured: Math.max(leaderMs, farthestMs - leaderMs), origin: 'reads' };

@@ -1,4 +1,4 @@
-/** What the figures of a run mean beside its verdict: for its disk, its load and its cluster. Programs look for these codes. */
+/** Derives findings about a run's disk, workload and cluster. Finding codes are a stable interface. */
 import {
   checksOf,
   type Check,
@@ -26,7 +26,7 @@ export type Slowdown = Record<'t' | 'beforeMs' | 'afterMs', number> & { member: 
 export type Lateness = { figure: 'scheduleLagMs' | 'serviceMs'; ownMs: number; usualMs: number };
 type Counted = 'leader-changes' | 'proposals-failed' | 'skipped-arrivals' | 'request-errors' | 'even-members';
 
-/** `code` is what programs see, if the id does not tell it. */
+/** `code` overrides `id` as the finding's code in the JSON. */
 export type FindingRuling = { readonly severity: Finding['severity']; readonly code?: string } & (
   | Ruling<'wrong-answers' | 'volume-full' | 'disk-unsafe' | 'bottleneck-none' | 'bottleneck' | 'slow-network'>
   | Ruling<'no-steady-state' | 'bundled-target' | 'shared-disk'>
@@ -41,7 +41,7 @@ export type FindingRuling = { readonly severity: Finding['severity']; readonly c
 
 type Found = FindingRuling | false | undefined;
 
-/** The most severe first. Errors and slow answers on a full volume say nothing about the target. */
+/** Returns the findings, most severe first. If the volume filled up, errors and latency say nothing about the target and are skipped. */
 export function judgeFindings(run: MeasuredRun, explained: RunCauses | undefined): FindingRuling[] {
   const cause = explained && (explained.causes[0]?.cause ?? 'unknown');
   const isFull = fullVolumeText(run) !== undefined;
@@ -66,14 +66,14 @@ function aboutDisk(run: MeasuredRun, cause: Cause): Found[] {
   const isUnsafe = disk?.warnings.some((one) => one.isUnsafe) === true || unsafeVolume(run) !== undefined;
   const worst = worstCheck(run, checks, cause);
   const commits = checks.find(({ id }) => id === 'backend-commit');
-  // Another cause of a miss slows the commits down too.
+  // Other causes of a missed limit also slow down commits, so do not blame the disk then.
   const areCommitsSlow =
     commits?.remedy && !commits.doubt && (!cause || (commits === checks[0] && commits.verdict === 'fail'));
   return [
     isUnsafe && { id: 'disk-unsafe', severity: 'critical' },
     !(worst?.id === 'disk-healthy' && (isUnsafe || slower || members.length > 0)) && worst,
     slower,
-    // Whoever asks about a modelled disk has no such disk to measure.
+    // With a simulated disk, there is no real disk to measure.
     !target.diskModel &&
       (isUnknown || members.length > 0) && {
         id: 'disk-unknown',
@@ -87,17 +87,17 @@ function aboutDisk(run: MeasuredRun, cause: Cause): Found[] {
   ];
 }
 
-/** The members can show a fault that the probe missed. Their other checks count only if there is no probe, and no model. */
+/** Picks the worst disk check. Member checks count if they fail, or if there is neither a probe nor a disk model. */
 function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause): FindingRuling | undefined {
   const probed = run.disk && checksOf(run.disk)[0];
   const members = checks.filter(
     ({ verdict }) => verdict === 'fail' || (run.disk ?? run.target.diskModel) === undefined,
   );
   const [check] = worstFirst([...(probed ? [probed] : []), ...members]);
-  // If a member was held up, its syncs say nothing about its disk.
+  // The fsync latency of a CPU-starved member says nothing about its disk.
   if (check === undefined || check.id === 'safety' || (check !== probed && cause === 'cpu')) return undefined;
   if (check.verdict === 'pass') return { id: 'disk-healthy', severity: 'good', check };
-  // The p99 of the whole time can be healthy although the disk is not.
+  // The overall p99 can be healthy even though another check fails.
   const { band = 'healthy' } = diskFigure({ run, facts: {} }) ?? {};
   if (check.verdict === 'inconclusive')
     return {
@@ -110,7 +110,7 @@ function worstCheck(run: MeasuredRun, checks: readonly DiskCheck[], cause: Cause
   return { id: 'disk-fault', code: `disk-${kind}`, severity: kind === 'degraded' ? 'warning' : 'critical', check };
 }
 
-/** Syncs that became slower for good although the load did not grow, as on a volume without burst credits. */
+/** Detects a lasting rise in fsync latency at constant load, as when a volume runs out of burst credits. */
 function slowerDisk({ samples = [] }: MeasuredRun): FindingRuling | undefined {
   const { slowerForS, slowerSyncs, sameLoad } = DEFAULT_THRESHOLDS;
   const slowdowns = [...new Set(samples.map(({ member }) => member))].flatMap((member) => {
@@ -129,7 +129,7 @@ function slowerDisk({ samples = [] }: MeasuredRun): FindingRuling | undefined {
   return band === 'healthy' ? undefined : { id: 'disk-became-slower', severity, slowdowns };
 }
 
-/** For each cause: the bottleneck in the fewer words of `phases[].bottleneck`, and its finding if that has a code of its own. */
+/** Maps a cause to the coarser `phases[].bottleneck` value, and to a finding code where the cause has its own. */
 export const BOTTLENECKS = {
   disk: { answer: 'disk' },
   'disk-neighbour': { answer: 'disk', code: 'disk-neighbour-load', severity: 'critical' },
@@ -160,7 +160,7 @@ function aboutLoad(run: MeasuredRun, explained: RunCauses | undefined): Found[] 
   ];
 }
 
-/** Load generators on other machines share the load equally, so a difference comes from the machine or its network. */
+/** Remote generators share the load equally, so a slower one points to its host or network. */
 function slowGenerators({ generator: { each = [] } }: MeasuredRun): Found[] {
   const { slowGenerator, slowGeneratorMs } = DEFAULT_THRESHOLDS;
   return (each.length > 1 ? each : []).map((one) => {
@@ -180,7 +180,7 @@ function aboutCluster(run: MeasuredRun, cause: Cause): Found[] {
   const { fragmentedAbove, fragmentedShare } = DEFAULT_THRESHOLDS;
   const [fileBytes, inUseBytes] = [server.dbSizeBytes ?? 0, server.dbInUseBytes ?? Infinity];
   const quotaBytes = target.settings?.quotaBackendBytes ?? 0;
-  // A cluster that was started for the run is gone, and has only freed what etcdmark wrote.
+  // Fragmentation is irrelevant for a cluster started for the run: it is temporary and holds only etcdmark's data.
   const isStarted = target.kind !== 'endpoints';
   const isFragmented = fileBytes >= fragmentedAbove.value && inUseBytes < fileBytes * fragmentedShare.value;
   const counted = (id: Counted, measured: number, severity: Finding['severity'] = 'warning'): Found =>
@@ -211,7 +211,7 @@ function aboutCluster(run: MeasuredRun, cause: Cause): Found[] {
   ];
 }
 
-/** These explain a result, or restate a figure, so they are not among the things to do. */
+/** Finding codes that only explain a result or restate a metric, and so need no action. */
 const EXPLANATION =
   /^(bottleneck-(disk|unknown)|leader-changes|proposals-failed|skipped-arrivals|request-errors|slow-network|shared-disk)$/;
 const OF_ANSWER =
@@ -222,7 +222,7 @@ export function isActionable({ code, severity }: Finding): boolean {
   return severity !== 'info' && severity !== 'good' && !explains;
 }
 
-/** Advice that the limits and the cause of its run do not give already. */
+/** True for an actionable finding that the run's checks and cause do not already cover. */
 export function isAside(finding: Finding): boolean {
   return isActionable(finding) && !OF_ANSWER.test(finding.code);
 }

@@ -1,8 +1,8 @@
 /**
- * Every verdict, rule, limit and advice. All of it is pure: figures go in, and records of `ruling.ts` come out.
+ * All verdicts, rules, limits and recommendations. The code is pure: it takes measurements and returns the records in `ruling.ts`.
  *
  * Each question has one rule: `disk/` says whether a disk is good enough, `diagnosis/cause.ts` why etcd was slow, `plan/` what to order.
- * A result is judged once, when it has been measured, and stores what was decided. Limits that several rules share are in `thresholds.ts`.
+ * A result is judged once, after it is measured, and stores its verdict. Limits that several rules share are in `thresholds.ts`.
  */
 export {
   adviceForAll,

@@ -8,27 +8,27 @@ import type { Miss } from './trial.ts';
 const PRECISION = 0.1;
 /** Assumed: enough for a headroom of 1,000 or 0.001 times. */
 const MAX_RATES = 14;
-/** One for the rate that met the SLO, and one for the rate that missed it. */
+/** One repeat each for the highest passing rate and the lowest failing rate. */
 const BOUNDARY_REPEATS = 2;
-/** The most trials that a search needs without a tie. */
+/** The maximum number of trials, not counting tie-breakers. */
 export const MAX_TRIALS = MAX_RATES + BOUNDARY_REPEATS;
 
 export interface Outcome {
-  /** The factor on the profile's rates. */
+  /** Multiplier for the profile's request rates. */
   readonly scale: number;
   readonly miss: Miss | undefined;
 }
 
 export interface Search<Trial extends Outcome> {
-  /** The last trial of each rate, in ascending order. It always has the outcome of the majority. */
+  /** The last trial at each rate, in ascending order. The last trial always agrees with the majority at its rate. */
   readonly trials: readonly Trial[];
-  /** The fastest trial that met the SLO, below `missed`. */
+  /** The highest-rate trial that met the SLO, below `missed`. */
   readonly met: Trial | undefined;
-  /** The slowest trial that did not. */
+  /** The lowest-rate trial that did not meet the SLO. */
   readonly missed: Trial | undefined;
-  /** Undefined if the search has ended. */
+  /** The multiplier for the next trial. Undefined once the search has ended. */
   readonly nextScale: number | undefined;
-  /** Unless a repeat disagrees. Undefined until the rate is bracketed. */
+  /** Remaining trials, assuming that no repeat disagrees. Undefined until the rate is bracketed. */
   readonly trialsLeft: number | undefined;
 }
 

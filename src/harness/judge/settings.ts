@@ -1,9 +1,9 @@
-/** What the advice on all settings of etcd has in common. */
+/** Types and helpers shared by the recommendations for all etcd settings. */
 import type { Recommendation } from '../results/run/index.ts';
 import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
-/** etcd's defaults of the settings that must never be lowered. */
+/** etcd's defaults for the settings that must never be lowered. */
 export const RAISED_ONLY: Readonly<Record<string, number>> = {
   'heartbeat-interval': DEFAULT_THRESHOLDS.heartbeatDefault.value,
   'election-timeout': DEFAULT_THRESHOLDS.electionDefault.value,
@@ -12,16 +12,16 @@ export const RAISED_ONLY: Readonly<Record<string, number>> = {
 
 export type Values = Pick<Recommendation, 'answer' | 'current' | 'recommended'>;
 
-/** `Id` is the name of etcd's flag. If the answer is `cannot tell`, the first of `because` says what is unknown. */
+/** `Id` is the etcd flag name. If the answer is `cannot tell`, `because[0]` says what is unknown. */
 export type SettingAdvice<Id extends string, Ground extends Ruling> = Ruling<Id, Values & { because: Ground[] }>;
 
-/** Null is unknown. */
+/** Compares the current and recommended values. Null means unknown. */
 export function compareValues(current: number | null, recommended: number | null): Values {
   const answer = current === null ? 'set' : current === recommended ? 'keep' : 'change';
   return { answer: recommended === null ? 'cannot tell' : answer, current, recommended };
 }
 
-/** What was measured needs more than etcd's default, and the setting is not known to have that. */
+/** True if the measurements require more than etcd's default, and the setting is not known to be high enough. */
 export function mustBeRaised({ setting, answer, need }: Recommendation): boolean {
   return (answer === 'change' || answer === 'set') && (need?.value ?? 0) > (RAISED_ONLY[setting] ?? Infinity);
 }

@@ -78,7 +78,7 @@ const ADJUSTABLE = {
   clockSkew: { value: 1, unit: 's', source: 'etcd warns about larger clock skew between members' },
 };
 
-/** The limits by which a run is judged and explained. */
+/** Thresholds for judging and explaining a run. */
 const OF_RUNS = {
   leastCompletedShare: { value: 0.9, unit: 'of the scheduled requests', source: 'etcdctl check perf' },
   mostErrorShare: {
@@ -147,7 +147,7 @@ const OF_RUNS = {
   },
 };
 
-/** Beyond these limits, a probe blames the disk or doubts what it measured. */
+/** Thresholds at which a probe fails the disk or distrusts its own measurement. */
 const OF_PROBES = {
   writeWait: { value: 150, unit: 'ms', source: `${ETCD_MIXIN}, etcdGRPCRequestsSlow` },
   throughputHeadroom: {

@@ -1,4 +1,4 @@
-/** Heartbeat interval and election timeout, from the measured round trip between the members and the longest sync. */
+/** Recommends the heartbeat interval and election timeout from the peer RTT and the longest fsync. */
 import { isMeasured, type PeerRtt, type Probe, type Settings } from '../results/run/index.ts';
 import { diskFigure, isOnOneMachine, longestProbedSync, longestSync, peerRtt, probedFigure } from './evidence.ts';
 import type { Case, DiskFigure, Timed } from './evidence.ts';
@@ -9,17 +9,17 @@ import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 const { heartbeatDefault, heartbeatPerRttMin, electionDefault, electionMax } = DEFAULT_THRESHOLDS;
 const { electionPerRtt, electionPerHeartbeat, electionPerStall, keptElectionPerStall } = DEFAULT_THRESHOLDS;
 
-/** With a longer one, etcd accepts no election timeout. */
+/** Above this heartbeat interval, etcd accepts no election timeout. */
 const MAX_HEARTBEAT_MS = electionMax.value / electionPerHeartbeat.value;
 
-/** The usual distances between members, as the names of their round trips among the thresholds. */
+/** Typical topologies, identified by the threshold that holds their assumed RTT. */
 const DISTANCES = ['rttInOneZone', 'rttAcrossZones', 'rttAcrossRegions'] as const;
 export type Distance = (typeof DISTANCES)[number];
 
 type UnknownRtt = Ruling<'one-member' | 'one-machine' | 'no-rtt'> | Ruling<'local-peers', { port: string }>;
 export type TimeoutGround = Timed | UnknownRtt | Ruling<'fix-disk'> | Ruling<'heartbeat', { measured: number }>;
 
-/** What the measurements call for, whatever is set now. `measured` is the time from which it follows. */
+/** The value that the measurements require, regardless of the current setting. `measured` is the duration it derives from. */
 export type TimeoutNeed = Ruling<
   'assumed-rtt' | 'rtt' | 'no-rtt' | 'default' | 'round-trips' | 'heartbeats' | 'stall',
   { needed: number; measured: number }
@@ -27,15 +27,15 @@ export type TimeoutNeed = Ruling<
 
 export type TimeoutAdvice = SettingAdvice<'heartbeat-interval' | 'election-timeout', TimeoutGround> & {
   readonly need: TimeoutNeed;
-  /** Only if the round trip is unknown. */
+  /** Timeouts for typical topologies. Set only if the peer RTT is unknown. */
   readonly cases?: readonly { readonly distance: Distance; readonly recommended: number }[];
 };
 
-/** What the timeouts depend on, from a Run or from probes. */
+/** Inputs for the timeout recommendation, from a run or from probes. */
 interface TimeoutCase {
-  /** Those of the members. */
+  /** The settings that the members ran with. */
   readonly current: Settings;
-  /** Those that the user has chosen, and that are kept if they are long enough. */
+  /** The settings that the user chose. These are kept if they are long enough. */
   readonly settings: Settings;
   readonly rtt: Timed | undefined;
   readonly unknown: UnknownRtt;
@@ -46,7 +46,7 @@ interface TimeoutCase {
 export function timeouts(context: Case): TimeoutAdvice[] {
   const { run } = context;
   const { kind, settings: current = {} } = run.target;
-  // The defaults of members that were started for the run are nobody's choice.
+  // Default values on members started for the run are not a user's choice.
   const hasDefaults =
     current.heartbeatIntervalMs === heartbeatDefault.value && current.electionTimeoutMs === electionDefault.value;
   return adviseTimeouts({
@@ -61,7 +61,7 @@ export function timeouts(context: Case): TimeoutAdvice[] {
 
 export type ProbedPeer = NonNullable<Probe['peers']>[number];
 
-/** The slowest disk and the longest round trip decide, because every member may become the leader. The present settings are unknown. */
+/** Uses the slowest disk and the highest RTT, because any member can become the leader. The current settings are unknown. */
 export function timeoutsForPeers(probes: readonly Probe[], peers: readonly ProbedPeer[]): TimeoutAdvice[] {
   const [slowest] = probes.toSorted((a, b) => (b.walFsyncMs.p999 ?? 0) - (a.walFsyncMs.p999 ?? 0));
   if (slowest === undefined || peers.length === 0) return [];
@@ -78,8 +78,8 @@ export function timeoutsForPeers(probes: readonly Probe[], peers: readonly Probe
 }
 
 /**
- * The peer with the longest mean round trip, on which etcd's tuning guide bases the timeouts; undefined if all peers are on this
- * machine. For a peer that answered no request, the time to connect counts: that is one round trip.
+ * Returns the peer with the highest mean RTT, which etcd's tuning guide uses for the timeouts, or undefined if all peers are local. If
+ * a peer answered no request, its connect time (one round trip) is used.
  */
 export function farthestPeer(peers: readonly ProbedPeer[]): { address: string; rtt: PeerRtt } | undefined {
   return peers
@@ -122,7 +122,7 @@ function adviseTimeouts(context: TimeoutCase): TimeoutAdvice[] {
   });
   const cases = (key: keyof Timeouts): NonNullable<TimeoutAdvice['cases']> =>
     usual.map((one) => ({ distance: one.distance, recommended: one[key] }));
-  // What the disk demands is known without the round trip.
+  // The minimum that the disk requires is known even without the RTT.
   const [leastMs, because] = isRaisedByDisk ? [usual[0]!.electionMs, faults] : [null, [unknown, ...faults]];
   const open = { ...compareValues(heartbeatIntervalMs, null), because: [unknown, ...faults] };
   return [
@@ -133,13 +133,16 @@ function adviseTimeouts(context: TimeoutCase): TimeoutAdvice[] {
 
 type Timeouts = Readonly<Record<'heartbeatMs' | 'electionMs', number>>;
 
-/** The timeouts for a round trip and a longest sync, whether measured or only planned. */
+/** Computes the timeouts for a measured or planned RTT and longest fsync. */
 export function plannedTimeouts(rttMs: number, syncMs: number, settings: Settings): Timeouts {
   const heartbeatMs = recommendHeartbeat(rttMs, settings);
   return { heartbeatMs, electionMs: recommendElection(heartbeatMs, rttMs, syncMs, settings) };
 }
 
-/** The round trip, but at least etcd's default. A present value that is long enough is kept: distributions choose longer ones on purpose. */
+/**
+ * Recommends the RTT, but at least etcd's default. A sufficient current value is kept, because distributions choose longer ones on
+ * purpose.
+ */
 function recommendHeartbeat(rttMs: number, { heartbeatIntervalMs: current }: Settings): number {
   if (current !== undefined && current >= rttMs * heartbeatPerRttMin.value) return current;
   return Math.min(Math.max(heartbeatDefault.value, roundUp(rttMs, 10)), MAX_HEARTBEAT_MS);
@@ -152,7 +155,7 @@ function heartbeatNeed(rttMs: number | undefined, settings: Settings): TimeoutNe
   return { id: 'rtt', needed: isLessKept ? Math.ceil(rttMs * heartbeatPerRttMin.value) : needed, measured: rttMs };
 }
 
-/** A longer present value is kept, because it may be deliberate. */
+/** Keeps a longer current value, because it may be deliberate. */
 function recommendElection(heartbeatMs: number, rttMs: number, syncMs: number, settings: Settings): number {
   const { electionTimeoutMs } = settings;
   const holds = (electionTimeoutMs ?? electionDefault.value) >= (heartbeatMs + syncMs) * keptElectionPerStall.value;
@@ -160,7 +163,7 @@ function recommendElection(heartbeatMs: number, rttMs: number, syncMs: number, s
   return Math.max(electionTimeoutMs ?? 0, needed);
 }
 
-/** A timeout that must be raised gets more reserve than one that is kept. */
+/** A timeout that must be raised gets a larger margin than one that is kept. */
 function electionNeed(neededHeartbeatMs: number, { settings, rtt, longest }: TimeoutCase): TimeoutNeed {
   const rttMs = rtt?.measured ?? 0;
   const { heartbeatMs, electionMs } = plannedTimeouts(rttMs, longest.measured, settings);
@@ -172,8 +175,8 @@ function electionNeed(neededHeartbeatMs: number, { settings, rtt, longest }: Tim
 }
 
 /**
- * The smallest timeout that round trip, heartbeat and disk allow. A leader sends no heartbeat while it waits for its own sync, so a slow
- * sync delays the next heartbeat.
+ * Returns the minimum election timeout for the RTT, heartbeat and disk. A leader sends no heartbeats while it waits for its own fsync,
+ * so a slow fsync delays the next heartbeat.
  */
 function leastElection(heartbeatMs: number, rttMs: number, syncMs: number, perStall: number): TimeoutNeed {
   const needs: TimeoutNeed[] = [
@@ -191,10 +194,10 @@ function inHeartbeats(electionMs: number, heartbeatMs: number): number {
   return Math.min(roundUp(electionMs, heartbeatMs), heartbeatMs * Math.floor(electionMax.value / heartbeatMs));
 }
 
-/** The advised timeouts for a distribution, whose defaults are never lowered. */
+/** Adapts the recommended timeouts to a distribution, without lowering its defaults. */
 export function withDefaults(advised: Timeouts, defaults: Timeouts): Timeouts {
   const heartbeatMs = Math.min(Math.max(advised.heartbeatMs, defaults.heartbeatMs), MAX_HEARTBEAT_MS);
-  // Below the default heartbeat, only a stall asks for more than the default timeout. A longer heartbeat adds to that stall.
+  // With a heartbeat below the default, only a stall requires more than the default timeout. A longer heartbeat adds to that stall.
   const addedMs = electionPerStall.value * Math.max(0, heartbeatMs - advised.heartbeatMs);
   const neededMs = advised.electionMs > defaults.electionMs ? advised.electionMs + addedMs : defaults.electionMs;
   return {

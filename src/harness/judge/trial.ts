@@ -1,4 +1,4 @@
-/** Whether one trial of the headroom search met the SLO. A trial is judged like any run, and only a pass counts. */
+/** Decides whether a trial of the headroom search met the SLO. A trial is judged like any run, and only a pass counts. */
 import { sharingMembers } from '../results/run/describe.ts';
 import type { Headroom, Reason, Run } from '../results/run/index.ts';
 import { isMiss } from './run/reasons.ts';
@@ -11,7 +11,7 @@ export interface Miss extends Pick<Headroom, 'limit' | 'isLowerBound'> {
 
 const UNMEASURED = ['total.scheduled', 'server.unseenMembers'];
 
-/** Undefined if the trial passed. */
+/** Returns why the trial did not meet the SLO, or undefined if it passed. */
 export function whyMissed(run: Run): Miss | undefined {
   const { reasons = [], cause } = run;
   // A fault of the volume itself does not depend on the rate, and the run after the search reports it.
@@ -23,7 +23,7 @@ export function whyMissed(run: Run): Miss | undefined {
   }
   const limit = cause?.cause === 'disk-neighbour' ? 'disk' : (cause?.cause ?? 'unknown');
   if (reason.doubt === 'generator' || limit === 'generator') return { reason, limit: 'generator', isLowerBound: true };
-  // In production, a member has neither the load generator on its CPUs nor other members on its disk.
+  // In production, a member shares neither its CPUs with the load generator nor its disk with other members.
   const isShortOfCpu = limit === 'cpu' && run.target.kind !== 'endpoints';
   const isOnSharedDisk = limit === 'disk' && sharingMembers(run) !== undefined;
   if (reason.doubt !== undefined || isShortOfCpu || isOnSharedDisk)

@@ -1,4 +1,4 @@
-/** What a script reads first in a result: its answer in words, and a code for what decided it. */
+/** Adds the top-level `text` (the headline) and `reason` (a code for what decided the verdict) to a result. */
 import { decidingResult } from '../judge/gate/ranking.ts';
 import { loadReasons } from '../judge/index.ts';
 import { assessmentDecision } from '../assemble/run.ts';
@@ -9,7 +9,7 @@ import { flat } from './blocks.ts';
 import { describe } from './render.ts';
 import type { Result } from '../results/result.ts';
 
-/** A text that the result has stored stays. A profile is printed in the form of its file, which has no answer. */
+/** Keeps a stored `text` or `reason`. Profiles are printed in their file format and get neither. */
 export function answered<Of extends Result>(result: Of): Of {
   if (result.kind === 'profile') return result;
   const { text, reason } = result as Pick<Probe, 'text' | 'reason'>;

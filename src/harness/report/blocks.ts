@@ -1,4 +1,4 @@
-/** What reports are made of. All text in a block is plain: the renderers in formats/ escape it and break its lines. */
+/** The building blocks of reports. Block text is plain: the renderers in formats/ escape and wrap it. */
 import type { Verdict } from '../results/run/index.ts';
 import type { Chart } from './charts/draw.ts';
 
@@ -6,7 +6,7 @@ export type Format = 'text' | 'markdown' | 'html';
 
 export type Mark = Verdict | 'warning' | 'info';
 
-/** A sign or a word always carries the same meaning as a colour. */
+/** Every status has a symbol and a word, so that color is never the only signal. */
 export const MARKS: Readonly<Record<Mark, { readonly sign: string; readonly word: string }>> = {
   pass: { sign: '✓', word: 'Pass' },
   fail: { sign: '✗', word: 'Fail' },
@@ -18,19 +18,19 @@ export const MARKS: Readonly<Record<Mark, { readonly sign: string; readonly word
 /** An item of a list, or a cell of a table. */
 export interface Item {
   readonly mark?: Mark | undefined;
-  /** In bold, before the text. */
+  /** Shown in bold before the text. */
   readonly title?: string;
   readonly text: string;
-  /** In small print, after the text. */
+  /** Shown in small print after the text. */
   readonly aside?: string;
-  /** On a page, the title or else the text links to this address. */
+  /** In HTML, the link target of the title, or of the text if there is no title. */
   readonly href?: string | undefined;
 }
 
 export interface Card extends Item {
-  /** What the mark means here, in a word. */
+  /** A one-word label for the mark. */
   readonly badge: string;
-  /** Left out on a terminal. */
+  /** Not shown on a terminal. */
   readonly more: readonly Block[];
 }
 
@@ -42,9 +42,9 @@ export interface DataTable {
   readonly columns: readonly string[];
   /** The first cell is the header of its row. */
   readonly rows: readonly (readonly Cell[])[];
-  /** Aligns the cells as words, not as numbers. */
+  /** Left-aligns the cells as text instead of right-aligning them as numbers. */
   readonly words?: boolean;
-  /** Left out on a terminal. */
+  /** Not shown on a terminal. */
   readonly note?: string | undefined;
 }
 
@@ -52,18 +52,18 @@ export interface Figure {
   readonly label: string;
   readonly value: string;
   readonly note: string;
-  /** Only if the figure was judged. */
+  /** Set only if the value was checked against a limit. */
   readonly verdict?: Verdict;
 }
 
-/** One aligned row below an answer. */
+/** One row in the table of checks below the headline. */
 export interface CheckRow {
   readonly mark: Mark;
   readonly name: string;
   readonly value: string;
-  /** What the value is judged by: `limit 10 ms`. */
+  /** The criterion, such as `limit 10 ms`. */
   readonly limit: string;
-  /** How much of its limit the figure uses: 1 is at the limit. A page draws it as a bar. */
+  /** The value as a fraction of its limit (1 is at the limit). HTML draws it as a bar. */
   readonly share?: number | undefined;
 }
 
@@ -74,35 +74,35 @@ export function worstMarksFirst<Marked extends { readonly mark: Mark }>(all: rea
 }
 
 export interface AnswerBlock {
-  /** What the report is about. It is also the title of a page. */
+  /** The subject of the report, also used as the HTML title. */
   readonly subject: string;
   readonly verdict?: Verdict | undefined;
   readonly text: string;
-  /** The start of `text`, if that only states conditions. A page sets it in small type, so that the headline is the answer. */
+  /** A prefix of `text` that only states test conditions. HTML shows it in small type above the headline. */
   readonly lead?: string;
-  /** Puts the verdict as a word before a text that does not start with Yes or No. */
+  /** Prints the verdict word (such as PASS) before the text. */
   readonly namesVerdict?: boolean;
-  /** Nothing was tested, so the badge of a page must not say that it passed. */
+  /** True for an estimate. The HTML badge then must not say "Pass". */
   readonly isComputed?: boolean;
   readonly partial?: boolean | undefined;
   readonly second?: Item | undefined;
-  /** What was measured, and where. */
+  /** The target and host that were measured. */
   readonly about?: string | undefined;
-  /** Left out on a terminal. */
+  /** Not shown on a terminal. */
   readonly startedAt?: string | undefined;
   readonly figures?: readonly Figure[];
   readonly checks?: readonly CheckRow[];
-  /** In place of `checks` and `figures`, for rows with more than one value. */
+  /** Replaces `checks` and `figures` when rows have several values. */
   readonly comparison?: DataTable | undefined;
-  /** What to set in etcd. */
+  /** Recommended etcd settings. */
   readonly settings?: readonly Block[];
-  /** What the rows cannot say. */
+  /** Notes that do not fit a check row. */
   readonly notes?: readonly Item[];
-  /** What to do, in a sentence or two each. */
+  /** Next steps, a sentence or two each. */
   readonly next?: readonly string[];
 }
 
-/** As a format gets it: a list that was left out is empty. */
+/** An `AnswerBlock` as the renderers receive it, with omitted lists set to empty. */
 export type Answer = AnswerBlock & Required<Pick<AnswerBlock, keyof typeof NO_LISTS>>;
 const NO_LISTS = { figures: [], checks: [], notes: [], next: [], settings: [] };
 
@@ -125,10 +125,10 @@ export type Block = { readonly formats?: readonly Format[] } & (
   | { readonly type: 'chart'; readonly name: string; readonly make: MakeChart; readonly instead: readonly Block[] }
 );
 
-/** Undefined if there is too little to draw. */
+/** Returns undefined if there is too little data to draw. */
 type MakeChart = () => Chart | undefined;
 
-/** Blocks as a description writes them: nested, and with gaps. The functions below give no block for empty content. */
+/** Blocks that may be nested or absent. The constructors below return no block for empty content. */
 export type Blocks = Block | false | undefined | readonly Blocks[];
 
 export function flat(blocks: Blocks): Block[] {
@@ -139,7 +139,7 @@ export function flat(blocks: Blocks): Block[] {
 export const answer = (block: AnswerBlock): Blocks => ({ type: 'answer', ...NO_LISTS, ...block });
 export const paragraph = (text = ''): Blocks => text !== '' && { type: 'paragraph', text };
 export const note = (text = ''): Blocks => text !== '' && { type: 'note', text };
-/** A terminal neither indents nor breaks it, so that a script can read it. */
+/** A line that is neither indented nor wrapped on a terminal, so that scripts can parse it. */
 export const line = (text = ''): Blocks => text !== '' && { type: 'line', text };
 export const paste = (text = '', language = 'sh'): Blocks => text !== '' && { type: 'paste', text, language };
 export const cards = (items: readonly Card[]): Blocks => items.length > 0 && { type: 'cards', items };
@@ -167,13 +167,13 @@ export function itemOf(cell: Cell): Item {
 
 export type Fact = readonly [name: string, value: string | null | undefined];
 
-/** Names with their values. Unknown values are left out. */
+/** A list of labeled values. Unknown values are omitted. */
 export function facts(all: readonly Fact[]): Blocks {
   const rows = all.flatMap(([name, value]) => (value ? [[name, value] as const] : []));
   return rows.length > 0 && { type: 'facts', rows };
 }
 
-/** Only a page draws it. Where it is not drawn, `instead` is shown. */
+/** A chart for HTML. Other formats show `instead`, as does HTML if there is nothing to draw. */
 export function chart(name: string, make: MakeChart, instead?: Blocks): Blocks {
   return { type: 'chart', name, make, instead: flat(instead) };
 }
@@ -185,14 +185,14 @@ export function withoutCharts(blocks: Blocks, names: readonly string[]): Block[]
     .map((block) => (block.type === 'section' ? { ...block, blocks: withoutCharts(block.blocks, names) } : block));
 }
 
-/** A detail that the reader opens. `id` is for links to it. */
+/** A collapsed section. `id` is its link target. */
 export function folded(title: string, blocks: Blocks, id?: string): Blocks {
   return detail({ type: 'section', title, blocks: flat(blocks), isFolded: true, id });
 }
 
-/** Left out on a terminal, which stays short. */
+/** Shown in Markdown and HTML only, to keep terminal output short. */
 export const detail = (...blocks: Blocks[]): Blocks => only(['markdown', 'html'], blocks);
-/** What a terminal says in place of a detail. */
+/** Shown on a terminal only, in place of a `detail`. */
 export const inShort = (...blocks: Blocks[]): Blocks => only(['text'], blocks);
 export const onPage = (...blocks: Blocks[]): Blocks => only(['html'], blocks);
 
@@ -204,7 +204,7 @@ function isIn(format: Format, { formats }: Block): boolean {
   return formats?.includes(format) ?? true;
 }
 
-/** The blocks that a format shows. A section with nothing in it is left out. */
+/** Selects the blocks that a format shows, and drops empty sections. */
 export function shownIn(format: Format, blocks: Blocks): Block[] {
   return flat(blocks).flatMap((block): Block[] => {
     if (!isIn(format, block)) return [];

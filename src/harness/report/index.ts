@@ -1,8 +1,8 @@
 /**
  * Reports for people and CI systems. Nothing here measures or judges, and the same result gives the same bytes.
  *
- *   describe/  what each report says, as the blocks of blocks.ts
- *   formats/   blocks as text for a terminal, Markdown and HTML; charts/ draws the charts of pages
+ *   describe/  the content of each report, as the blocks in blocks.ts
+ *   formats/   renders blocks as terminal text, Markdown and HTML; charts/ draws the HTML charts
  *   junit, prometheus-text, interval-log: files for other tools
  */
 export { answered } from './answer.ts';

@@ -1,4 +1,4 @@
-/** A result as JUnit XML. A fail has at least one failure, and a pass has none. */
+/** Renders a result as JUnit XML. A failed result has at least one failure, and a passing result has none. */
 import { UsageError } from '../../common/base/errors.ts';
 import { isOfProbe, loadReasons, missingLoads } from '../judge/index.ts';
 import type { Run, Verdict } from '../results/run/index.ts';
@@ -45,7 +45,7 @@ function suitesOf(result: Result): string[] {
   }
 }
 
-/** Zero for a result that records no duration, such as a plan. Some test reporters show a missing time as NaN. */
+/** Returns zero for a result without a duration, such as a plan. Some test reporters show a missing time as NaN. */
 function durationOf(result: Result | undefined): number {
   return (result !== undefined && 'durationS' in result ? result.durationS : undefined) ?? 0;
 }
@@ -59,7 +59,7 @@ function answerOf(result: Result): Case {
   return { metric: 'verdict', verdict: accepted === true ? 'pass' : verdict, text };
 }
 
-/** The disk is a suite of its own, and so is each load. */
+/** Returns one suite for the disk and one per workload. */
 function assessmentSuites(runs: readonly Run[]): string[] {
   const disk = runs[0]?.reasons?.filter(isOfProbe) ?? [];
   const loads = runs.map((run) => runSuite(run, [...loadReasons(run), ...missingLoads([run])]));

@@ -8,7 +8,7 @@ const BOUNDS_US = [100, 1e3, 1e4, 1e5, 1e6, 1e7].flatMap((decade) =>
 );
 
 class Histogram {
-  /** Not cumulative. The last count is that of the +Inf bucket. */
+  /** Non-cumulative counts per bucket. The last bucket is +Inf. */
   private readonly counts = new Array<number>(BOUNDS_US.length + 1).fill(0);
   private sumUs = 0;
 

@@ -3,7 +3,7 @@ import { metricOf, type Unit } from '../judge/gate/metrics.ts';
 import { FIGURES } from '../judge/gate/run-figures.ts';
 import { FORMATS } from '../wording/gate.ts';
 
-/** `key`: a metric of a gate, or the path of a figure in a run. */
+/** `key` is a gate metric, or the path of a value in a run. */
 export function shownMetric(key: string): { name: string; unit: Unit; format: (value: number) => string } {
   const { name, unit } = FIGURES.find(({ path }) => path === key) ?? metricOf(key);
   return { name, unit, format: FORMATS[unit] };

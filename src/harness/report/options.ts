@@ -1,12 +1,12 @@
-/** How a result is shown. */
+/** Options that control how a result is rendered. */
 
 export interface ReportOptions {
-  /** On a terminal, a probe is one line for scripts, and what its flags asked for. */
+  /** On a terminal, prints a probe as one line for scripts, plus any output that its flags request. */
   readonly brief?: boolean;
-  /** On a terminal: only the answer, its checks and the next step. */
+  /** On a terminal, prints only the verdict, the checks and the next step. */
   readonly summary?: boolean;
-  /** On a terminal, each of several probes or disk models is shown in full. */
+  /** On a terminal, prints each of several probes or disk models in full. */
   readonly details?: boolean;
-  /** For an assessment: the address of the page about each run. */
+  /** The URL of each run's report, for an assessment to link to. */
   readonly links?: readonly string[] | undefined;
 }

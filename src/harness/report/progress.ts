@@ -8,26 +8,26 @@ import { printable } from './formats/characters.ts';
 
 interface ProgressOptions {
   readonly stream: { write(text: string): unknown; readonly columns?: number | undefined };
-  /** The stream can draw a line again. */
+  /** True if the stream can redraw a line. */
   readonly isTerminal: boolean;
   readonly clock: Pick<Clock, 'nowMs' | 'after'>;
   readonly color: boolean;
   /** Writes nothing. */
   readonly quiet?: boolean;
-  /** Gets the progress instead of the stream. */
+  /** If set, receives the progress instead of the stream. */
   readonly log?: Logger;
 }
 
 export interface Progress extends ProgressReporter {
-  /** Clears the bar and stops its timer, until the work tells something again. Call it before other output, and at the end. */
+  /** Clears the bar and stops its timer until the next update. Call it before other output, and at the end. */
   readonly hide: () => void;
 }
 
-/** The process that draws also samples the members, so it draws no more often than a second changes. */
+/** This process also samples the members, so it redraws only once per second. */
 const REDRAW_MS = 1_000;
-/** Between log lines that have live figures, and with --verbose. */
+/** The interval between log lines that have live metrics, and with --verbose. */
 const LIVE_LINE_MS = 10_000;
-/** The lines of a long step become rarer, but CI systems end a job that is silent for ten minutes. */
+/** Bounds for the log interval, which grows during a long step. CI systems kill a job that is silent for ten minutes. */
 const LINE_MS = { least: 30_000, most: 300_000 };
 const CLEAR_LINE = '\r\u001b[2K';
 const CLEAR_LINE_ABOVE = '\u001b[1A\u001b[2K';
@@ -45,7 +45,7 @@ export function showProgress({ stream, isTerminal, clock, color, quiet = false, 
     if (log !== undefined) return log.info(phase, figures);
     const live = liveTexts(figures);
     if (!hasBar) return void stream.write(`${[textOf(position, Infinity), ...live].join(' · ')}\n`);
-    // A line that fills the last column would wrap, and then it could not be drawn again. A new pseudo-terminal has 0 columns.
+    // A line that fills the last column would wrap and could not be redrawn. A new pseudo-terminal reports 0 columns.
     const columns = (stream.columns || DEFAULT_COLUMNS) - 1;
     const bar = barLine(position, columns);
     const lines = [color ? `\u001b[36m${bar}\u001b[39m` : bar, ...(live.length > 0 ? [liveLine(live, columns)] : [])];
@@ -70,7 +70,7 @@ export function showProgress({ stream, isTerminal, clock, color, quiet = false, 
     const position = tracker.position();
     const isNewPhase = position.progress.phase !== shown?.phase && (hasBar || log !== undefined);
     if (position.part !== shown?.part || isNewPhase || (hasBar && drawnLines === 0)) return show();
-    // No timer fires during work that keeps the thread busy.
+    // Timers do not fire during CPU-bound work.
     if (clock.nowMs() >= shown.atMs + pauseMs(position)) show();
   });
   const hide = (): void => {
@@ -107,13 +107,16 @@ function liveTexts({ ratePerS, p50Ms, p99Ms, maxMs, walFsyncP99Ms, errors }: Liv
   ].filter((text) => text !== false);
 }
 
-/** The figures have a line of their own, because they and the bar do not fit into 80 columns. */
+/** Live metrics get their own line, because they do not fit next to the bar in 80 columns. */
 function liveLine(texts: readonly string[], columns: number): string {
   const wide = texts.join('   ');
   return cut(stringWidth(wide) <= columns ? wide : texts.join('  '), columns);
 }
 
-/** `step 4 of 8 · event-flood: rise · about 45 s left · 12 s elapsed`. The elapsed time gives way first, then the phase. */
+/**
+ * Formats `step 4 of 8 · event-flood: rise · about 45 s left · 12 s elapsed`. To fit, it drops the elapsed time first, then truncates
+ * the phase.
+ */
 function textOf({ progress, partElapsedS, mayEndEarly }: Position, columns: number): string {
   const { phase, step, stepCount = 1, jobLeftS } = progress;
   const [time, ...figures] = [
@@ -129,7 +132,7 @@ function textOf({ progress, partElapsedS, mayEndEarly }: Position, columns: numb
   return cut(lineOf(cut(name, roomForName), figures), columns);
 }
 
-/** It has seconds for an hour, so that the line is seen to move. */
+/** Includes seconds during the first hour, so that the line visibly updates. */
 function elapsedText(elapsedS: number): string {
   if (elapsedS < 120 || elapsedS >= 3_600 || elapsedS % 60 === 0) return formatSeconds(elapsedS);
   return `${Math.floor(elapsedS / 60)} min ${elapsedS % 60} s`;

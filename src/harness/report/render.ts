@@ -60,13 +60,13 @@ const RENDERERS = { text: toText, markdown: toMarkdown, html: toPage };
 
 export type RenderOptions = ReportOptions & Partial<TextOptions>;
 
-/** The report about a result. The same result gives the same bytes. */
+/** Renders a result. The output is deterministic. */
 export async function render(result: Result, format: Format, options: RenderOptions = {}): Promise<string> {
   if (!Object.hasOwn(RENDERERS, format)) throw new UsageError(`unknown format '${format}': use text, markdown or html`);
   return RENDERERS[format](shownIn(format, describe(result, options)), options);
 }
 
-/** For a caller that cannot wait. Only the charts of a page take time. */
+/** Renders text synchronously. Only HTML charts need to be asynchronous. */
 export function renderText(result: Result, options: RenderOptions = {}): string {
   return toText(shownIn('text', describe(result, options)), options);
 }

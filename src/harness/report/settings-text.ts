@@ -1,4 +1,4 @@
-/** Settings of etcd in the formats in which people set them. */
+/** Formats etcd settings as configuration snippets for each distribution. */
 import type { Recommendation } from '../results/run/index.ts';
 import { RAISED_ONLY } from '../judge/settings.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
@@ -49,7 +49,10 @@ function defaultsOf(format: SettingFormat): typeof RAISED_ONLY {
   return { ...RAISED_ONLY, ...OWN_DEFAULTS[format] };
 }
 
-/** The advice for a cluster whose settings are unknown. Many have raised their quota to etcd's maximum, so a smaller one is only a comment. */
+/**
+ * Adapts recommendations to a cluster with unknown settings. Many clusters already use etcd's maximum quota, so a smaller quota is
+ * only a comment.
+ */
 export function aboveDefaults(recommendations: readonly Advised[], format: SettingFormat): Advised[] {
   return recommendations.map((one) => {
     const { setting, recommended } = one;
@@ -61,8 +64,9 @@ export function aboveDefaults(recommendations: readonly Advised[], format: Setti
 }
 
 /**
- * Advice that is safe to paste: no quota or timeout is below its present value, or below the default of the distribution. One whose present
- * value is unknown is only a comment. The timeouts come both or not at all, because etcd does not start unless they fit each other.
+ * Returns a snippet that is safe to paste: it never lowers a quota or timeout below its current value or the distribution's default. A
+ * setting with an unknown current value is only a comment. Both timeouts are set or neither, because etcd does not start if they are
+ * inconsistent.
  */
 export function pasteText(recommendations: readonly Advised[], format: SettingFormat): string {
   const { values, comments } = toPaste(recommendations, format);
@@ -98,7 +102,7 @@ function toPaste(recommendations: readonly Advised[], format: SettingFormat): { 
 }
 
 function minimumsOf(recommendations: readonly Advised[], defaults: typeof RAISED_ONLY): typeof RAISED_ONLY {
-  // A quota below the default may be all that the volume holds.
+  // The volume may be too small for the default quota, so the quota has no minimum.
   const values: Record<string, number> = { ...RAISED_ONLY, [QUOTA]: 0 };
   for (const { setting, recommended, current = null } of recommendations) {
     if (setting in values) values[setting] = Math.max(values[setting]!, Number(recommended), Number(current));
@@ -107,7 +111,7 @@ function minimumsOf(recommendations: readonly Advised[], defaults: typeof RAISED
     { heartbeatMs: values[HEARTBEAT]!, electionMs: values[ELECTION]! },
     { heartbeatMs: defaults[HEARTBEAT]!, electionMs: defaults[ELECTION]! },
   );
-  // etcd rounds a present timeout near its maximum down by itself.
+  // etcd itself rounds down a current timeout that is near the maximum.
   return {
     [HEARTBEAT]: heartbeatMs,
     [ELECTION]: Math.max(electionMs, values[ELECTION]!),
@@ -115,7 +119,7 @@ function minimumsOf(recommendations: readonly Advised[], defaults: typeof RAISED
   };
 }
 
-/** What the distribution has once the advice is pasted. Undefined for OpenShift, whose operator decides. */
+/** Returns the election timeout in effect after applying the snippet. Undefined for OpenShift, where the operator sets it. */
 export function pastedElectionMs(recommendations: readonly Advised[], format: SettingFormat): number | undefined {
   return format === 'openshift' ? undefined : minimumsOf(recommendations, defaultsOf(format))[ELECTION];
 }
@@ -169,7 +173,7 @@ ${restart('etcd')}${lines((name, value) => `${variable(name).toLowerCase()}: ${q
 /** Source: OpenShift documentation, "Performance considerations for etcd". No profile has longer timeouts. */
 const OPENSHIFT_SLOWER = { heartbeatMs: 500, electionMs: 2500 };
 
-/** Its operator takes no flags, but a profile for both timeouts. The profile `Standard` is never set, because that could lower them. */
+/** OpenShift's operator takes a profile instead of timeout flags. `Standard` is never set, because it could lower the timeouts. */
 function openShiftText(values: Values): string {
   const { heartbeatMs, electionMs } = OPENSHIFT_SLOWER;
   const isRaised = (name: string): boolean => Number(values[name]) > defaultsOf('openshift')[name]!;
@@ -213,12 +217,12 @@ etcd:
 `;
 }
 
-/** A string in YAML, also for a number. */
+/** Quotes a value as a YAML string, even if it is a number. */
 function quoted(value: string | number): string {
   return JSON.stringify(String(value));
 }
 
-/** The present quota does not hold the database, and cannot be raised. */
+/** True if the database does not fit the current quota, and the quota cannot be raised. */
 function isTooSmall({ setting, answer, recommended }: Advised): boolean {
   return setting === QUOTA && answer === 'cannot tell' && recommended !== null;
 }

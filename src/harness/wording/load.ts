@@ -1,4 +1,4 @@
-/** The headroom of a target, and the evidence that the load generator was saturated. */
+/** Messages for the headroom search and for load generator saturation. */
 import type { Saturation } from '../judge/saturation.ts';
 import type { Miss } from '../judge/trial.ts';
 import { clauseOf, formatNumber, type Evidence, type Headroom, type Run } from '../results/run/index.ts';
@@ -20,20 +20,20 @@ const LIMITS: Readonly<Partial<Record<string, string>>> = {
   etcd: 'The bottleneck is etcd itself.',
 };
 
-/** Rounded down to two digits, so that the target still carries it. */
+/** Rounds down to two significant digits, so that the headroom is never overstated. */
 function roundedDown(value: number): number {
   const step = 10 ** (Math.floor(Math.log10(value)) - 1);
   return step * Math.floor(value / step + 1e-9);
 }
 
-/** `at least 6× the request rate`. The search scales no objects, so the factor is not one of nodes or jobs. */
+/** Formats `at least 6× the request rate`. The search does not scale objects, so the factor does not apply to nodes or jobs. */
 export function headroomText({ factor, isLowerBound }: Pick<Headroom, 'factor' | 'isLowerBound'>): string {
   if (factor === 0) return 'none of the tested rates';
   const bound = isLowerBound ? 'at least ' : factor < 1 ? 'only ' : '';
   return `${bound}${formatNumber(roundedDown(factor))}× the request rate`;
 }
 
-/** Undefined unless the run searched for its highest rate. */
+/** Returns undefined unless the run included a headroom search. */
 export function headroomSentence({ knee, target }: Run): string | undefined {
   if (knee?.headroom === undefined) return undefined;
   const { factor, limit, isLowerBound } = knee.headroom;

@@ -1,4 +1,4 @@
-/** Advice on the settings of etcd in words. */
+/** Messages for the recommended etcd settings. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { CapacityAdvice, CapacityGround, LimitNeed, QuotaNeed } from '../judge/capacity.ts';
 import type { Timed } from '../judge/evidence.ts';
@@ -127,7 +127,7 @@ const NEEDS: Wording<TimeoutNeed | QuotaNeed | LimitNeed, string> = {
   wal: () => 'etcd keeps the whole WAL since its last snapshot',
 };
 
-/** The grounds whose figure is stored beside the text. */
+/** Evidence types whose numeric value is stored alongside the text. */
 const FIGURES: Readonly<Partial<Record<Ground['id'], Pick<Evidence, 'metric' | 'unit'>>>> = {
   'probed-p99': { metric: 'disk.walFsyncMs.p99', unit: 'ms' },
   'members-p99': { metric: 'server.walFsyncMs.p99', unit: 'ms' },

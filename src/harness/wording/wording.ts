@@ -1,4 +1,4 @@
-/** A table with the words for each code of the judge. The compiler asks for an entry when a rule gets a new code. */
+/** A table that maps each ruling code to its message. Adding a code without a message is a compile error. */
 import type { Ruling } from '../judge/ruling.ts';
 
 export type Wording<Of extends Ruling, Words, Context = void> = {

@@ -1,4 +1,4 @@
-/** Why a run missed a limit: the causes of a diagnosis, looked for in its slow seconds. */
+/** Finds out why a run missed a limit, by applying the diagnosis rules to its slow seconds. */
 import { fullVolumeText, type MeasuredRun, percentileOf } from '../../results/run/index.ts';
 import { cpuShortage } from '../cpu-waits.ts';
 import { type Case, caseOf, type MissedLimit, type MissedSlo, type Place } from '../diagnosis/case.ts';
@@ -11,7 +11,7 @@ import { LATENCY_METRIC, timeSpent } from './time-spent.ts';
 import { isAtQuota, runTimeline, runWaits } from './timeline.ts';
 
 export interface RunCauses {
-  /** The best explanation first; empty if nothing that was measured explains the miss. */
+  /** Causes, most likely first. Empty if no measurement explains the miss. */
   readonly causes: readonly CauseRuling[];
   readonly context: Case & { readonly miss: MissedLimit };
 }
@@ -23,7 +23,7 @@ const DOUBTED_PLACES: Readonly<Record<string, Place>> = {
   shared: 'wal',
 };
 
-/** Undefined if the load met its limits, or if it is only unknown whether it did. */
+/** Returns undefined unless the workload measurably missed a limit or stopped at the quota. */
 export function explainMiss(run: MeasuredRun, reasons: readonly Judged[]): RunCauses | undefined {
   const isStoppedAtQuota = isAtQuota(run) && reasons.some(({ metric }) => metric === 'partial');
   const missed = reasons.filter(isMiss);
@@ -36,7 +36,7 @@ export function explainMiss(run: MeasuredRun, reasons: readonly Judged[]): RunCa
   const waits = runWaits(run).filter(
     ({ member, toS }) => !isSlow || slowSeconds.size === 0 || slowSeconds.has(`${member} ${toS}`),
   );
-  // Reads are also slow if something else takes the member's CPU. Their own work shows as `crowded` or `saturated`.
+  // CPU starvation also slows down reads. CPU used by the reads themselves shows as `crowded` or `saturated`.
   const isStarved = explains(ms.cpu) && !['crowded', 'saturated'].includes(cpuShortage(waits)?.id ?? '');
   const eventBytesPerS = watchBytesPerS(run, spent.samples);
   const limits = isSlow ? limitsFor(slowMs, explains(ms.read) && !isStarved, eventBytesPerS) : DEFAULT_THRESHOLDS;
@@ -72,7 +72,7 @@ function missedSlo(run: MeasuredRun, metrics: readonly string[]): MissedSlo | un
   };
 }
 
-/** The limits of a diagnosis are for any cluster. These fit the time to explain. */
+/** Scales the generic diagnosis thresholds to the latency that needs explaining. */
 function limitsFor(slowMs: number, areReadsSlow: boolean, eventBytesPerS: number): Thresholds {
   const limits = DEFAULT_THRESHOLDS;
   const set = (name: keyof Thresholds, value: number): object => ({ [name]: { ...limits[name], value } });
@@ -80,10 +80,10 @@ function limitsFor(slowMs: number, areReadsSlow: boolean, eventBytesPerS: number
   const bytesPerS = limits.clientBytesPerS.value;
   return {
     ...limits,
-    // A read can need four round trips. Neither late timers nor four syncs must be mistaken for one.
+    // A read can take four round trips. Timer lag and four fsyncs must not be mistaken for a slow network.
     ...set('peerRttP99', Math.max(limits.generatorLag.value, halfMs / 4)),
     ...set('walFsyncHealthyP99', Math.max(limits.walFsyncHealthyP99.value, halfMs / 4)),
-    // Assumed: lists that take that long themselves hold up others with a quarter of the bytes. Watch events do not count.
+    // Assumed: lists that are this slow delay other requests at a quarter of the usual traffic. Watch events do not count.
     ...set('clientBytesPerS', areReadsSlow ? Math.min(bytesPerS, bytesPerS / 4 + eventBytesPerS) : bytesPerS),
   };
 }

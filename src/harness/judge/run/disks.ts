@@ -1,4 +1,4 @@
-/** What a run stores about the disks of its members, judged as in a diagnosis. */
+/** Applies the disk checks to the member metrics stored in a run. */
 import { sharingMembers } from '../../results/run/describe.ts';
 import { isMeasured, type Latency, type MeasuredRun, type RunEvent, worstFirst } from '../../results/run/index.ts';
 import { waitedMs } from '../cpu-waits.ts';
@@ -9,7 +9,7 @@ import type { DiskCheck, Doubt } from '../disk/shapes.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { ALL_MEMBERS, runWaits } from './timeline.ts';
 
-/** The path that names each check among the reasons of a run. */
+/** Maps each disk check to its `metric` path in a run's reasons. */
 export const DISK_METRICS: Readonly<Record<string, string>> = {
   stall: 'server.walFsyncMs.max',
   'wal-fsync': 'server.walFsyncMs.p99',
@@ -17,7 +17,7 @@ export const DISK_METRICS: Readonly<Record<string, string>> = {
   'write-wait': 'server.writeWaitMs.p99',
 };
 
-/** A model slows only the WAL down: the commits go to the disk of this machine. */
+/** Commits are ignored with a disk model, which slows only the WAL: commits go to this host's real disk. */
 function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === undefined): MemberDisk[] {
   const { server, target, events = [], durationS } = run;
   if (run.total.scheduled === 0 || !isMeasured(server.walFsyncMs)) return [];
@@ -26,7 +26,7 @@ function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === 
     const isOwn = (one: { member?: string | undefined }): boolean => one.member === (member ?? one.member);
     const own = events.filter(isOwn);
     const hasCommits = countsCommits && (member !== undefined || isMeasured(server.backendCommitMs));
-    // Writes wait for a member that the profile pauses, whatever its disk.
+    // When the profile pauses a member, writes wait regardless of the disk.
     const hasWaits = !own.some(({ kind }) => kind === 'fault') && isMeasured(whole.walFsyncMs);
     const heldUp = whole.heldUp ?? heldUpIn(whole.walFsyncMs, durationS * (member === undefined ? target.members : 1));
     const timings = [{ ...whole, heldUp, fromS: undefined, toS: undefined }, ...windows].map((window) => ({
@@ -42,20 +42,23 @@ function storedDisks(run: MeasuredRun, countsCommits = run.target.diskModel === 
   });
 }
 
-/** The members wrote to the volume of the probe, with nothing beside them. */
+/** True if the members used the probed volume, without a neighbor or a disk model. */
 export function isAsProbed({ disk, target: { kind, neighbour, diskModel, volume } }: MeasuredRun): boolean {
   if (disk === undefined || kind === 'endpoints' || (neighbour ?? diskModel) !== undefined) return false;
   return volume === undefined || volume.device === disk.volume.device;
 }
 
-/** Those of the probe and of the earlier loads of an assessment. A filled database has larger commits than a probe. */
+/**
+ * Returns comparable commit latencies from the probe and an assessment's earlier workloads. A prefilled database has larger commits,
+ * so none are comparable then.
+ */
 function commitsOfSameKind(run: MeasuredRun): Latency[] {
   const { disk, target, facts } = run;
   if (!isAsProbed(run) || (target.fill ?? target.snapshot) !== undefined) return [];
   return [disk?.backendCommitMs ?? [], facts?.earlierCommitsMs ?? []].flat();
 }
 
-/** The histogram of the whole run bounds its longest call, and the readings of each second tell when the long ones were. */
+/** The run's histogram bounds the longest call, and the per-second samples show when the long calls happened. */
 function timedCalls(whole: LongCall, events: readonly RunEvent[], run: MeasuredRun, hasCommits: boolean): LongCall[] {
   const calls = events.flatMap(({ kind, t, member, durationMs = 0, call }): LongCall[] => {
     if (kind !== 'slow-fsync' || (call === 'commit' && !hasCommits)) return [];
@@ -71,11 +74,11 @@ function timedCalls(whole: LongCall, events: readonly RunEvent[], run: MeasuredR
   return [isTimed ? short : whole, ...calls.filter((call) => !isPlanned(call))];
 }
 
-/** By the name of each member. Judged by etcd's default timeouts: with longer ones, writes still wait. */
+/** Returns the disk checks keyed by member name. They assume etcd's default timeouts, because writes wait even with longer ones. */
 export function checksByMember(run: MeasuredRun): Map<string, DiskCheck[]> {
   const members = sharingMembers(run);
   const checks = ['wal-fsync', 'backend-commit', 'write-wait'] as const;
-  // Only a probe gives reason to think that the disk is enough for one member.
+  // Only a probe can suggest that the disk would be sufficient for a single member.
   const isInDoubt = members !== undefined && run.disk !== undefined && run.disk.verdict !== 'fail';
   const doubts: Doubt[] = isInDoubt ? [{ code: 'shared', checks, rulesOut: ['fail'], members }] : [];
   const judged = storedDisks(run).map((disk) => {
@@ -85,13 +88,13 @@ export function checksByMember(run: MeasuredRun): Map<string, DiskCheck[]> {
   return new Map(judged);
 }
 
-/** Of each check the worst member, and the worst check first. */
+/** Returns the worst member's result for each check, worst check first. */
 export function memberChecks(run: MeasuredRun): DiskCheck[] {
   const all = worstFirst([...checksByMember(run).values()].flat().sort(slowestFirst));
   return worstFirst(Object.keys(CHECKS).flatMap((id) => all.find((check) => check.id === id) ?? []));
 }
 
-/** Assumed: a load of this length has the samples that a p99 needs. */
+/** Assumed: a workload of this duration yields enough samples for a p99. */
 export const LONG_LOAD_S = 60;
 
 function withRemedy(check: DiskCheck, { disk, target, durationS }: MeasuredRun): DiskCheck {
@@ -102,12 +105,15 @@ function withRemedy(check: DiskCheck, { disk, target, durationS }: MeasuredRun):
   return isShort ? { ...check, remedy: 'longer-load' } : { ...check, hasNoReserve: true };
 }
 
-/** Whether the members missed a limit of the disk that one of them alone might meet. */
+/** True if members sharing a disk missed a disk limit that a single member might meet. */
 export function overloadsSharedDisk(run: MeasuredRun): boolean {
   return memberChecks(run).some(({ doubt }) => doubt === 'shared');
 }
 
-/** An upper bound of the longest sync, unless its member waited for a CPU for most of that time. Commits hold back no heartbeat. */
+/**
+ * Returns an upper bound for the longest fsync, ignoring fsyncs that were mostly CPU wait. Commits are excluded because they do not
+ * delay heartbeats.
+ */
 export function longestSyncMs(run: MeasuredRun): number {
   const ofDisk = storedDisks(run, false).flatMap(({ longCalls, waits }) =>
     longCalls.flatMap(({ fromS, toS, ms: [, mostMs] }) => {

@@ -1,4 +1,4 @@
-/** Why a missed limit need not be the target's fault. A doubt excuses only the time that it measured. */
+/** Finds external factors that make a missed limit inconclusive. Each factor accounts only for the delay that was measured. */
 import type { MeasuredRun, Threshold } from '../../results/run/index.ts';
 import { cpuShortage, longestWaitMs, type Shortage, waitsByMember } from '../cpu-waits.ts';
 import { stallLimitMs } from '../disk/stalls.ts';
@@ -31,7 +31,7 @@ export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: 
   const isRate = /\.(ratePerS|completedShare|completed|skipped)$/.test(metric);
   const codes = Object.keys(total.errorsByCode ?? {});
   const isTimeout = /\.(errors|errorShare)$/.test(metric) && codes.join() === 'DEADLINE_EXCEEDED';
-  // No lack of CPU time makes etcd refuse a write.
+  // CPU starvation never makes etcd reject a write.
   if (!isLatency && (codes.includes('RESOURCE_EXHAUSTED') || !(isRate || isTimeout))) return undefined;
   const disks = memberChecks(run);
   const isDisk = disks[0]?.verdict === 'fail';
@@ -46,7 +46,7 @@ export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: 
     if (meets(threshold.comparison === '=' ? Math.max(0, without) : without, threshold)) return ofCpu;
     return generator.saturated ? { id: 'generator-at-limit', doubt: 'generator' } : undefined;
   }
-  // A response time starts at the scheduled time. A service time starts when the request is sent.
+  // Schedule lag is part of the response time, but not of the service time.
   const lateMs =
     (metric.includes('responseMs') ? (generator.scheduleLagMs?.p99 ?? 0) : 0) + (generator.eventLoopDelayP99Ms ?? 0);
   const cpuMs = (ofCpu && timeSpent(run, LATENCY_METRIC.test(metric) ? [metric] : []).ms.cpu) ?? 0;
@@ -54,7 +54,7 @@ export function excuseForMiss(run: MeasuredRun, threshold: Threshold, measured: 
   return cpuMs > lateMs ? ofCpu : { id: 'late-generator', doubt: 'generator', measured: lateMs };
 }
 
-/** A leader that was kept from a CPU for an election timeout loses its office on any disk. */
+/** A leader that gets no CPU for an election timeout loses leadership on any disk. */
 export function excuseForElections(run: MeasuredRun): Excuse | undefined {
   const shortage = testMachineShortage(run);
   const longestMs = Math.max(0, ...waitsByMember(runWaits(run)).map(longestWaitMs));
@@ -63,12 +63,12 @@ export function excuseForElections(run: MeasuredRun): Excuse | undefined {
     : undefined;
 }
 
-/** What other work on the test machine does to a member, whoever started it. */
+/** CPU shortages caused by other work on the test host, which also affect members that etcdmark did not start. */
 const OTHER_WORK: readonly Shortage['id'][] = ['other-programs', 'steal-time'];
 
 /**
- * The CPU limit and the own work of a user's cluster are part of what is tested. So are a pause that the profile plans, and all that one
- * thread can do unless the question is about the disk.
+ * Returns a CPU shortage that is an artifact of the test host. These are part of the test instead: the CPU limit and usage of a user's
+ * cluster, a pause that the profile plans, and single-thread saturation (unless a disk is being assessed).
  */
 function testMachineShortage(run: MeasuredRun): Shortage | undefined {
   const shortage = cpuShortage(runWaits(run));
@@ -77,7 +77,10 @@ function testMachineShortage(run: MeasuredRun): Shortage | undefined {
   return shortage.id === 'saturated' && run.disk === undefined ? undefined : shortage;
 }
 
-/** One request can meet several delays of a starved generator. The reads that etcdmark sends each second pass it by. */
+/**
+ * True if only the generator was slow. A starved generator can delay one request several times, but not etcdmark's once-per-second
+ * reads, which bypass it.
+ */
 function isOnlyGeneratorSlow({ generator, total, samples = [] }: MeasuredRun): boolean {
   const { dominantShare, generatorLagShare } = DEFAULT_THRESHOLDS;
   const slowMs = total.responseMs.p99 ?? Infinity;

@@ -1,4 +1,4 @@
-/** The verdict on one run: a ruling for each of its limits. */
+/** Computes the verdict of a run, with one ruling per limit. */
 import { checksOf, figureAt, fullVolumeText, isMeasured, worstFirst, wrongAnswers } from '../../results/run/index.ts';
 import type { Check, MeasuredRun, Probe, Reason, Threshold, Verdict } from '../../results/run/index.ts';
 import type { DiskCheck, Unsafe } from '../disk/shapes.ts';
@@ -9,13 +9,13 @@ import { DISK_METRICS, memberChecks } from './disks.ts';
 import { type Excuse, excuseForElections, excuseForMiss, meets } from './excuses.ts';
 import { isRead } from './request-mix.ts';
 
-/** Why a miss need not be the target's fault, and the code of that. */
+/** The external factor that makes a missed limit inconclusive, and its code. */
 interface Excused {
   readonly excuse?: Excuse | undefined;
   readonly doubt?: Excuse['doubt'] | undefined;
 }
 
-/** `metric` is the path of the figure in the Run. */
+/** `metric` is the path of the value in the run result. */
 export type RunRuling = { readonly metric: string; readonly verdict: Verdict } & (
   | Ruling<'nothing-measured' | 'cut-short' | 'volume-full' | 'audit' | 'modelled-fault'>
   | Ruling<'probe', { doubt: Check['doubt'] }>
@@ -30,11 +30,11 @@ const UNSEEN_METRIC = 'server.unseenMembers';
 const ELECTIONS_METRIC = 'server.leaderChanges';
 const NOTHING_MEASURED: RunRuling = { id: 'nothing-measured', metric: 'total.scheduled', verdict: 'inconclusive' };
 
-/** The decisive ones first, so that the first has the verdict of the run. Errors on a full volume are no fault of the target. */
+/** Returns the rulings worst first, so the first has the run's verdict. Errors on a full volume do not count against the target. */
 export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
   const { audit, disk, partial } = run;
   const [unsafe, isFull] = [unsafeVolume(run), fullVolumeText(run) !== undefined];
-  // An audit of no requests proves nothing. A probe without a workload has no audit, and is judged by itself.
+  // A consistency check without requests proves nothing. A probe without a workload has no such check and is judged alone.
   const isEmpty = run.total.scheduled === 0 && audit !== undefined && !partial && !isFull;
   const all: (RunRuling | false | undefined)[] = [
     isFull && { id: 'volume-full', metric: 'total.errors', verdict: 'inconclusive' },
@@ -50,10 +50,10 @@ export function judgeRun(run: MeasuredRun): [RunRuling, ...RunRuling[]] {
   return [first ?? NOTHING_MEASURED, ...others];
 }
 
-/** These tell whether the figures are those of the whole load, and of a target that gave right answers. */
+/** Rulings that establish whether the measurements are complete and the target's responses were correct. */
 const ALWAYS_DECIDING: readonly RunRuling['id'][] = ['audit', 'nothing-measured', 'cut-short', 'volume-full'];
 
-/** For a user who wants only their own thresholds to decide, as measured. The other rulings that did not pass become notes. */
+/** Implements --only-thresholds: the user's thresholds decide, as measured. Other rulings that did not pass become notes. */
 export function byThresholds(run: MeasuredRun): Record<'deciding' | 'notes', RunRuling[]> {
   const all = judgeRun(run);
   const isOwn = (one: RunRuling): boolean =>
@@ -74,7 +74,7 @@ function probeRuling(probe: Probe): RunRuling {
   return { id: 'probe', metric, verdict: probe.verdict, doubt };
 }
 
-/** A fault of the disk stands before the slow answers that it causes. */
+/** Disk failures are listed before the slow responses that they cause. */
 function loadAndDisks(run: MeasuredRun): RunRuling[] {
   const disks = memberChecks(run).map((check): RunRuling => {
     const { id, verdict, doubt } = check;
@@ -84,7 +84,7 @@ function loadAndDisks(run: MeasuredRun): RunRuling[] {
   return [...faults, ...elections(run), ...unseenMembers(run), ...limits(run), ...disks.slice(faults.length)];
 }
 
-/** A limit that is met stays met, however busy the load generator was, because response times include its delays. */
+/** A met limit passes even with a busy load generator, because latency includes the generator's lag. */
 function limits(run: MeasuredRun): RunRuling[] {
   const { leastCompletedShare, mostErrorShare } = DEFAULT_THRESHOLDS;
   const own = run.profile.thresholds ?? [];
@@ -96,23 +96,23 @@ function limits(run: MeasuredRun): RunRuling[] {
     const measured = figureAt(run, threshold.metric);
     const found = { id: 'limit', metric: threshold.metric, measured, needed: threshold.value, threshold } as const;
     if (measured === undefined) return { ...found, verdict: 'inconclusive' };
-    // The requests that a run cut short did not complete could have missed the limit.
+    // If the run ended early, the remaining requests could have missed the limit.
     if (meets(measured, threshold)) return { ...found, verdict: run.partial ? 'inconclusive' : 'pass' };
-    // A limit is for the whole load, and the first seconds have too few requests for it.
+    // Limits apply to the whole workload, and the first seconds have too few requests to fail one.
     if (run.isInterrupted) return { ...found, verdict: 'inconclusive' };
     const excuse = excuseForMiss(run, threshold, measured);
     return { ...found, verdict: excuse ? 'inconclusive' : 'fail', doubt: excuse?.doubt, excuse };
   });
 }
 
-/** Each fault that the run injects can cause one. */
+/** Counts leader changes, allowing one for each injected fault. */
 export function unplannedElections({ server, events = [] }: MeasuredRun): number {
   return Math.max(0, (server.leaderChanges ?? 0) - events.filter(({ kind }) => kind === 'fault').length);
 }
 
 function elections(run: MeasuredRun): RunRuling[] {
   const [metric, measured] = [ELECTIONS_METRIC, unplannedElections(run)];
-  // A profile with a limit of its own has planned for them.
+  // A profile with its own threshold for leader changes expects them.
   if (measured === 0 || run.profile.thresholds?.some((one) => one.metric === metric)) return [];
   const excuse = excuseForElections(run);
   return [
@@ -120,7 +120,7 @@ function elections(run: MeasuredRun): RunRuling[] {
   ];
 }
 
-/** The audit also counts the writes of the preload, which come before the first reading of the metrics. */
+/** True for a read-only workload. `acknowledgedWrites` alone cannot tell, because it includes the preload before the first scrape. */
 function hasNoSyncsToShow({ operations, server, audit }: MeasuredRun): boolean {
   const sent = Object.entries(operations).filter(([, { scheduled }]) => scheduled > 0);
   const onlyReads = sent.length > 0 && sent.every(([name]) => isRead(name));
@@ -136,7 +136,10 @@ function unseenMembers(run: MeasuredRun): RunRuling[] {
   return [{ id: wereSeen ? 'metrics-end' : 'no-metrics', metric: UNSEEN_METRIC, verdict: 'inconclusive', members }];
 }
 
-/** A model slows only the WAL down, and a short run can miss its stalls. Another load may be light enough for the real disk. */
+/**
+ * Carries over the failure of the disk behind a saved model: the model slows only the WAL, and a short run can miss its stalls.
+ * Another workload may be light enough for the real disk.
+ */
 function modelledFault({ target: { diskModelFault: fault }, profile }: MeasuredRun): RunRuling | undefined {
   const verdict = fault?.profile === profile.name ? 'fail' : 'inconclusive';
   return fault && { id: 'modelled-fault', metric: 'target.diskModelFault', verdict };
@@ -144,7 +147,7 @@ function modelledFault({ target: { diskModelFault: fault }, profile }: MeasuredR
 
 export type Judged = Pick<Reason, 'metric' | 'verdict' | 'doubt'>;
 
-/** A figure of the load or of its members that was measured, and is beyond its limit. */
+/** True if a workload or member metric was measured and missed its limit. */
 export function isMiss({ metric, verdict, doubt = '' }: Judged): boolean {
   const isOfLoad = /^(total|operations|server|watch)\./.test(metric) && metric !== UNSEEN_METRIC;
   return isOfLoad && (verdict === 'fail' || (verdict === 'inconclusive' && /^(cpu|generator|shared)/.test(doubt)));

@@ -1,4 +1,4 @@
-/** What the requests of a run consist of, according to its own table of operations. */
+/** Derives a run's mix of reads, writes and watch traffic from its operations table. */
 import type { MeasuredRun, RunSample } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 

@@ -1,13 +1,13 @@
-/** Whether a load kept its schedule. */
+/** Checks whether a workload kept to its schedule. */
 import type { MeasuredRun } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
-/** Assumed: the last answers of any load can take this long. */
+/** Assumed: the last responses of any workload can take this long. */
 const MAX_TAIL_S = 1;
 
 /**
- * An operation sends its next request when the last one is answered, as a controller does. So a slow target stretches the load, although
- * every request completes.
+ * An operation sends each request after the previous response, as a controller does. A slow target therefore stretches the workload
+ * even though every request completes.
  */
 export function fellBehind({ schedule }: MeasuredRun): boolean {
   if (schedule === undefined) return false;

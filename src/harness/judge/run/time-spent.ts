@@ -1,4 +1,4 @@
-/** Where the slow requests of a run can have waited. Excuses, causes and the chart all use these figures. */
+/** Estimates where a run's slow requests spent their time. Excuses, causes and the latency breakdown chart share these estimates. */
 import { endOf } from '../../results/merged-series.ts';
 import { figureAt, type MeasuredRun, type RunSample, type SeriesPoint } from '../../results/run/index.ts';
 import { longestWaitMs, type Wait, waitedMs, waitsByMember } from '../cpu-waits.ts';
@@ -9,13 +9,13 @@ import { runWaits } from './timeline.ts';
 export const LATENCY_METRIC = /(responseMs|serviceMs)\.(p[\d.]+|max|mean)$/;
 const RATE_METRIC = /\.(ratePerS|skipped|stdDev)$/;
 
-/** For the first latency among the `missed` metrics, or else for the response p99. */
+/** Explains the first latency metric in `missed`, or the p99 latency if there is none. */
 export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpent {
   const metric = missed.find((one) => LATENCY_METRIC.test(one)) ?? 'total.responseMs.p99';
   const slowMs = figureAt(run, metric) ?? 0;
   const figure = LATENCY_METRIC.exec(metric)![2] as 'p99';
   const measured = run.series.filter(({ warmup }) => warmup !== true);
-  // A second with few requests, or with few of the slow kind, hides them in its percentile.
+  // Fall back to the max: a second's percentile can hide a few slow requests.
   const [seconds = measured] = [figure, 'max' as const]
     .map((name) => measured.filter(({ responseMs }) => (responseMs[name] ?? 0) >= slowMs / 2))
     .filter((some) => some.length > 0);
@@ -23,7 +23,7 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
   const each = seconds.map((second) =>
     all.filter(({ t, spanS = 1 }) => t > second.t - slowMs / 1_000 && t - spanS < endOf(second)),
   );
-  /** In the middle one of these seconds, at the worst member. */
+  /** Takes the worst member's value in each slow second, and returns the median. */
   const usual = (of: (metrics: RunSample['metrics']) => number | undefined): number | undefined => {
     const worst = each.flatMap((some) => highest(some.map(({ metrics }) => of(metrics))) ?? []);
     return worst.length === 0 ? undefined : median(worst);
@@ -35,7 +35,7 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
   const confirmMs = run.target.links ? 2 * run.target.links.rttMs : highest(confirmTimesMs(run));
   // etcd confirms reads in batches, so a read waits for the batch in progress, and then for its own.
   const network = run.target.members === 1 ? 0 : confirmMs && 2 * confirmMs;
-  // So does a write with syncs, at the leader and at a follower.
+  // Writes are batched into fsyncs in the same way, on the leader and on a follower.
   const laterSyncs = run.target.members === 1 ? 1 : 3;
   const wal = syncMs && Math.max(syncMs, longest('walFsync')!) + laterSyncs * syncMs;
   // A request that waits for the network or a slow disk needs no CPU meanwhile.
@@ -70,7 +70,7 @@ export function timeSpent(run: MeasuredRun, missed: readonly string[]): TimeSpen
   return { slowMs, isSlow, samples: [...new Set(each.flat())], ms };
 }
 
-/** `measuredMs` is the most that a request can have waited at the place, and `ms` is the part of it that no other place counts. */
+/** `measuredMs` is the longest a request can have waited in this component. `ms` is the part not attributed to another component. */
 export interface TimeShare {
   readonly place: Place;
   readonly ms: number;
@@ -78,8 +78,8 @@ export interface TimeShare {
 }
 
 /**
- * Divides the time of a slow request among the places that were measured. Their waits overlap, so each gets only what the ones before it
- * have left: first the place of the run's cause, and then the longest waits.
+ * Splits a slow request's latency among the measured components. Waits overlap, so each component gets only what is left: first the
+ * one that caused the miss, then the others by descending wait.
  */
 export function splitTime({ slowMs, ms }: TimeSpent, first: Place | undefined): TimeShare[] {
   const measured = (Object.keys(ms) as Place[]).filter((place) => ms[place] !== undefined);
@@ -93,15 +93,16 @@ export function splitTime({ slowMs, ms }: TimeSpent, first: Place | undefined): 
     });
 }
 
-/** These come in many short pieces, so that one request meets only some of them. */
+/** CPU shortages that occur in many short slices, of which one request sees only a few. */
 const SCATTERED = ['steal-time', 'other-programs', 'crowded'] as const;
 
-/** A load changes, and so does the other work of a machine. Assumed: this many seconds around a slow one are like it. */
+/** Assumed: this many seconds around a slow second have a comparable load and background activity. */
 const NEIGHBOURS = 4;
 
 /**
- * How long one member can have kept a slow request waiting for a CPU: in its second, and while the queue before it built up. Scattered
- * waits that the `quick` seconds around it have too explain no more than a request took in those, unless the member never caught up.
+ * Estimates how long a slow request waited for one member to get CPU, in its own second and while the backlog built up. Scattered
+ * waits that also occur in the surrounding `quick` seconds explain at most the latency of those seconds, unless the member never
+ * caught up.
  */
 function cpuWaitMs(
   waits: readonly Wait[],
@@ -118,7 +119,7 @@ function cpuWaitMs(
     const caughtUpS = waits.findLast(({ toS, isBehind }) => toS <= second.t + 1 && !isBehind)?.toS ?? 0;
     const fromS = Math.min(sentS, Math.max(caughtUpS, quick[next - 1]?.t ?? 0));
     const usualMs = caughtUpS < sentS ? 0 : Math.min(usualPerS * (toS - fromS), waitedMs(waits, fromS, toS, SCATTERED));
-    // A point of a long run spans many seconds, whose waits did not all hit one request.
+    // In a long run, one point spans many seconds, and their waits did not all affect the same request.
     const ownMs = (waitedMs(waits, fromS, toS) - usualMs) / (fromS < sentS ? 1 : (second.spanS ?? 1));
     return ownMs + Math.min(usualMs, median(around.map(({ responseMs }) => responseMs.p99 ?? 0)));
   });
@@ -131,8 +132,8 @@ function highest(values: readonly (number | null | undefined)[]): number | undef
 }
 
 /**
- * For each member, how long the network delays a read: at a follower by a round trip to the leader, and one from there to a majority.
- * Under load, a read also waits for syncs and in queues, so only as much counts as it took before the load.
+ * Returns each member's network delay for a linearizable read: on a follower, one round trip to the leader and one from the leader to
+ * a quorum. The idle value is the cap, because reads under load also wait for fsyncs and in queues.
  */
 export function confirmTimesMs({ samples = [] }: MeasuredRun): number[] {
   const timed = samples.filter(({ metrics }) => 'readMs' in metrics);

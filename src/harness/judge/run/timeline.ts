@@ -1,4 +1,4 @@
-/** Reads the samples that a run stores as a timeline, which is what the rules know. */
+/** Converts a run's stored samples to the timeline that the diagnosis rules take. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
 import type { Buckets } from '../../results/run/buckets.ts';
@@ -7,15 +7,15 @@ import { cpuWaits, type Wait } from '../cpu-waits.ts';
 import { isNearQuota } from '../sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
-/** Stands for the members of a run that has only the sum of their figures. */
+/** Placeholder member name for runs that store only cluster-wide metrics. */
 export const ALL_MEMBERS = 'the cluster';
 
-/** `some` are the samples to look at. The size of the database, syncs and commits are those of the whole run. */
+/** Builds a timeline from the samples in `some`. Database size, fsyncs and commits always cover the whole run. */
 export function runTimeline(run: MeasuredRun, some: readonly RunSample[]): Timeline {
   const { startedAt, durationS, server, target, total, events = [], samples: all = [] } = run;
   const disks = server.members ?? [{ ...server, name: ALL_MEMBERS }];
   const names = [...new Set([...all.map(({ member }) => member), ...disks.map(({ name }) => name)])];
-  // etcd also has this code for too many requests.
+  // etcd also returns this code for too many requests, so check the quota too.
   const isFull = isAtQuota(run) && total.errorsByCode?.['RESOURCE_EXHAUSTED'] !== undefined;
   const samples = (names.length === 0 ? [ALL_MEMBERS] : names).flatMap((member): MemberSample[] => {
     const disk = disks.find(({ name }) => name === member);
@@ -47,7 +47,7 @@ export function isAtQuota({ server, target }: MeasuredRun): boolean {
   return isNearQuota(server.dbSizeBytes ?? 0, target.settings?.quotaBackendBytes ?? 0);
 }
 
-/** Most rules ask for them. */
+/** Caches CPU waits, which most rules need. */
 const decoded = new WeakMap<readonly RunSample[], Wait[]>();
 
 export function runWaits(run: MeasuredRun): Wait[] {
@@ -63,7 +63,7 @@ function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run
     member,
     t,
     seconds,
-    // The metrics are asked for after the other calls.
+    // Metrics are scraped after the other calls.
     answerMs: answerMs + (pingMs ?? 0),
     ...definedOf({ statusMs: pingMs, readMs, process: kernelFigures(metrics, seconds, run) }),
     isLeader: isLeader === 1,
@@ -74,7 +74,7 @@ function memberSample({ member, t, spanS: seconds = 1, metrics }: RunSample, run
   };
 }
 
-/** Undefined for a member that runs elsewhere. */
+/** Returns the kernel's process statistics, or undefined for a remote member. */
 function kernelFigures(
   metrics: RunSample['metrics'],
   seconds: number,
@@ -86,7 +86,7 @@ function kernelFigures(
   const percent = (name: string): number => (perS(`cpu${name}Percent`) ?? 0) / 100;
   return {
     isStopped: false,
-    // A bundled member works in one thread.
+    // A bundled member is single-threaded.
     isSaturated: target.kind === 'bundled' && cpuPercent >= DEFAULT_THRESHOLDS.cpuBusy.value,
     ranS: usedCpus * seconds,
     waitedS:

@@ -57,13 +57,13 @@ function rounded(value: number): number {
 
 interface Lines {
   readonly labels: readonly string[];
-  /** Each also has the field of `x`. */
+  /** Data points. Each must also have the field that `x` refers to. */
   readonly values: readonly { readonly series: string; readonly ms: number }[];
   readonly x: object;
   readonly budgetMs?: number | undefined;
-  /** The axis also has this. */
+  /** A value that the y axis must include. */
   readonly reachesMs?: number;
-  /** Draws a point at each value, with this further encoding. */
+  /** If set, draws a point at each value with this additional encoding. */
   readonly points?: object;
 }
 
@@ -115,12 +115,12 @@ export function timeX(spanS: number, width: WidthName, field = 't'): object {
   return scaled(field, [0, spanS], { values, labelFlush: true, labelExpr }, { nice: false });
 }
 
-/** Gives each value of a field its own colour, dash or shape. */
+/** Gives each value of a field its own color, dash or shape. */
 export function byValue(field: string, domain: readonly unknown[], range: readonly unknown[]): object {
   return { field, type: 'nominal', legend: null, scale: { domain, range } };
 }
 
-/** One colour for values within the budget, another for those over it. */
+/** One color for values within the limit, another for values over it. */
 export const LATE_COLOUR = byValue('late', [false, true], [COLOUR.accent, COLOUR.fail]);
 export const OWN_COLOUR = { field: 'colour', type: 'nominal', scale: null };
 
@@ -129,7 +129,7 @@ export const LABEL = { type: 'text', color: COLOUR.text, fontSize: 12 };
 
 type Rates = readonly { t: number; perS: number }[];
 
-/** Counts per second as an area, with the planned ones as a dashed line. */
+/** Draws a rate as an area, and the planned rate as a dashed line. */
 export function rateArea(values: Rates, x: object, planned: Rates = []): object[] {
   const domain = [0, linearTop([...values, ...planned].map(({ perS }) => perS))];
   const axis = { tickCount: 4, labelExpr: "format(datum.value, ',')" };
@@ -156,7 +156,7 @@ export function layer(values: readonly object[], mark: object, encoding: object)
   return { data: { values }, mark, encoding };
 }
 
-/** A field on the scale that another layer sets. */
+/** Encodes a field on a scale that another layer defines. */
 export function numeric(field: string): object {
   return { field, type: 'quantitative' };
 }

@@ -1,18 +1,18 @@
 import type { Config, TopLevelSpec } from 'vega-lite';
 import { escapeText } from '../html.ts';
 
-/** A chart for a page. It is drawn for two widths and comes with a table of its data. */
+/** A chart for an HTML report. Each chart is drawn at two widths and has a data table. */
 export interface Chart {
   readonly title: string;
   /** Explains the axes, because the drawing has no axis titles. */
   readonly caption: string;
   readonly legend: readonly LegendEntry[];
-  /** For screen readers. */
+  /** Alternative text for screen readers. */
   readonly description: string;
   /** Height of the plot, without `top`, the space above it. */
   readonly height: number | Readonly<Record<WidthName, number>>;
   readonly top?: number;
-  /** For Vega-Lite. */
+  /** Returns the Vega-Lite specification. */
   readonly spec: (width: WidthName) => object;
   readonly table: { columns: readonly string[]; rows: readonly (readonly string[])[]; note?: string | undefined };
 }
@@ -44,7 +44,7 @@ export const COLOUR = {
 
 export type ColourName = keyof typeof COLOUR;
 
-/** Styles of the lines of a chart. Dashes identify a line without colour. */
+/** Line styles. Dash patterns distinguish the lines without color. */
 export const SERIES: readonly { readonly colour: ColourName; readonly dash: readonly number[] }[] = [
   { colour: 'accent', dash: [] },
   { colour: 'second', dash: [7, 4] },
@@ -54,10 +54,10 @@ export const SERIES: readonly { readonly colour: ColourName; readonly dash: read
   { colour: 'sixth', dash: [5, 2, 2, 2, 2, 2] },
 ];
 
-/** For a large screen and for a phone. */
+/** Chart widths in px for desktops and phones. */
 export const WIDTHS = { wide: 912, narrow: 344 } as const;
 export type WidthName = keyof typeof WIDTHS;
-/** For the labels of the axes. */
+/** Space in px for the axis labels. */
 export const MARGINS = { left: 52, right: 22 } as const;
 
 // No font is available here to measure labels, so the padding is fixed, and the caption has the units and axis names.
@@ -90,7 +90,7 @@ export async function draw(chart: Chart, width: WidthName, id: string): Promise<
     height: typeof height === 'number' ? height : height[width],
   };
   const whole = { ...spec(width), ...size, padding, autosize: 'none' };
-  // Loaded only here, because they double the time that a command needs to start.
+  // Import lazily: Vega doubles a command's startup time.
   const [vega, { compile }] = await Promise.all([import('vega'), import('vega-lite')]);
   const compiled = compile(whole as TopLevelSpec, { config: CONFIG });
   const view = new vega.View(vega.parse(compiled.spec), { renderer: 'none', logLevel: vega.Error });

@@ -3,10 +3,10 @@ import { byValue, latencyLines, linearTop, linesLegend, logDomain, logX, scaled 
 import { LABEL, layer, limitEntry, numeric, verticalLines } from './axes.ts';
 import type { Chart, WidthName } from './draw.ts';
 
-/** A circle for a rate that met the objective, a cross for one that did not. */
+/** A circle marks a rate that met the SLO, and a cross one that did not. */
 const HELD_SHAPE = byValue('held', [true, false], ['circle', 'cross']);
 
-/** Latency at each rate that was tried, with the highest rate that met the objective. */
+/** Plots latency at each tested rate, and marks the highest rate that met the SLO. */
 export function kneeChart({ knee }: { readonly knee?: Knee | undefined }): Chart | undefined {
   if (knee === undefined || knee.points.length === 0) return undefined;
   const description =
@@ -66,7 +66,7 @@ type Rung = NonNullable<Probe['ladder']>[number];
 const RESPONSE = 'write latency p99 (with queueing)';
 const SERVICE = 'fsync p99';
 
-/** The p99 at each rate that a ladder probe tried, with the budget and the highest rate within it. */
+/** Plots the p99 at each rate of a ladder probe, with the limit and the highest rate within it. */
 export function ladderChart(probe: Probe, table: Chart['table'], budgetMs: number): Chart | undefined {
   const rungs = (probe.ladder ?? []).filter(({ responseMs }) => isMeasured(responseMs));
   if (rungs.length < 2) return undefined;

@@ -44,7 +44,7 @@ export interface Slice extends SeriesPoint {
   readonly completedPerS: number;
   readonly errorsPerS: number;
   readonly skippedPerS: number;
-  /** Undefined if the load has no schedule. */
+  /** The planned rate. Undefined if the workload has no schedule. */
   readonly plannedPerS: number | undefined;
 }
 
@@ -63,7 +63,7 @@ export function slicesOf(run: Run): Slices {
   };
 }
 
-/** Early releases stored every second. Merged once, their histograms need not be decoded again for each chart. */
+/** Early releases stored every second. Merging them once avoids decoding their histograms for each chart. */
 function merged(series: readonly SeriesPoint[]): readonly SeriesPoint[] {
   if (series.length <= 2 * MOST_SERIES_POINTS) return series;
   const stepS = 2 ** Math.ceil(Math.log2(spanOf(series) / MOST_SERIES_POINTS));
@@ -124,7 +124,7 @@ export function throughputChart(run: Run, slices: Slices): Chart | undefined {
   });
 }
 
-/** Median, p99 and maximum of the response time in each second, with the events of the run. */
+/** Plots the p50, p99 and max latency per second, with the run's events. */
 export function latencyChart(run: Run, slices: Slices): Chart | undefined {
   if (!run.series.some((point) => isMeasured(point.responseMs))) return undefined;
   const limit = firstResponseLimit(run.profile.thresholds);
@@ -169,10 +169,10 @@ function warmupLayer(all: readonly Slice[]): object[] {
 
 const COLUMNS: Readonly<Record<WidthName, number>> = { wide: 60, narrow: 30 };
 const ROWS = 16;
-/** Shades, so that neighbours can be told apart; the least is still seen. */
+/** Discrete opacities that keep adjacent cells distinguishable. The lowest is still visible. */
 const SHADES = [0.14, 0.28, 0.45, 0.65, 0.85, 1];
 
-/** All requests by scheduled time and response time. It shows groups and stalls that percentiles hide. */
+/** Plots all requests by scheduled time and latency, which reveals modes and stalls that percentiles hide. */
 export function heatMapChart(run: Run, slices: Slices): Chart | undefined {
   if (run.series.filter((point) => point.responseMs.hdr !== null).length < 5) return undefined;
   const domain = logDomain(run.series.flatMap((point) => [point.responseMs.min ?? 0, point.responseMs.max ?? 0]));

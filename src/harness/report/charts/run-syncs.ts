@@ -1,14 +1,14 @@
-/** The WAL fsync of each member during a run, on the time axis of the run's other charts. */
+/** Plots each member's WAL fsync p99, on the same time axis as the run's other charts. */
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import { formatMs, type Run } from '../../results/run/index.ts';
 import { latencyLines, linesLegend, timeX } from './axes.ts';
 import { type Chart, SERIES } from './draw.ts';
 import { eventMarks, grouped, MOST_POINTS, spanOf, TABLE_ROWS, timeText, withMarks } from './time.ts';
 
-/** Undefined without metrics of the members. */
+/** Returns undefined if the run has no member metrics. */
 export function walFsyncChart(run: Run): Chart | undefined {
   const spanS = spanOf(run.series);
-  // A sample is read at the end of the time that it covers.
+  // A sample's timestamp is the end of the interval that it covers.
   const samples = (run.samples ?? [])
     .flatMap(({ t, spanS: coveredS = 1, member, metrics }) => {
       const ms = metrics['walFsyncP99Ms'];

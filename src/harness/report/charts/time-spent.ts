@@ -24,7 +24,7 @@ const PLACE_OF_CAUSE: Readonly<Record<string, Place>> = {
 
 const ROW_HEIGHT = 36;
 
-/** One bar for a slow request, and below it the parts that add up to it. */
+/** Draws one bar for a slow request's latency, and one for each of its components. */
 export function timeSpentChart(run: Run, reasons: readonly Reason[]): Blocks {
   const spent = timeSpent(
     run,

@@ -1,10 +1,10 @@
-/** What charts over time have in common: the number of points, and marks for events. */
+/** Helpers shared by time series charts: downsampling and event markers. */
 import { endOf, type Span } from '../../results/merged-series.ts';
 import { formatNumber, type RunEvent } from '../../results/run/index.ts';
 import { layer, numeric, verticalLines } from './axes.ts';
 import { type Chart, COLOUR, type LegendEntry, type WidthName } from './draw.ts';
 
-/** The most points that a line over time can show at each width. */
+/** The maximum number of points per line at each width. */
 export const MOST_POINTS: Readonly<Record<WidthName, number>> = { wide: 240, narrow: 120 };
 export const TABLE_ROWS = 30;
 
@@ -15,7 +15,7 @@ export function spanOf(seconds: readonly Span[]): number {
   return endOf(seconds.at(-1) ?? { t: 0 });
 }
 
-/** A time since the start, to the second: `95 s`, `26:03:10 h`. */
+/** Formats elapsed time: `95 s`, `26:03:10 h`. */
 export function timeText(t: number): string {
   if (t < 600) return `${formatNumber(t)} s`;
   return `${Math.floor(t / 3_600)}:${new Date(t * 1_000).toISOString().slice(14, 19)} h`;
@@ -48,7 +48,7 @@ export function groupedBy<Second extends Span, Group>(
   return [...groups].map(([t, group]) => combine(t, Math.min(spanS, spanOf(seconds) - t), group));
 }
 
-/** A letter identifies the kind of an event without colour. */
+/** Letters identify event types without relying on color. */
 export const EVENT_MARKS: Readonly<Record<RunEvent['kind'], { readonly letter: string; readonly label: string }>> = {
   'leader-change': { letter: 'L', label: 'leader change' },
   compaction: { letter: 'C', label: 'compaction' },
@@ -73,7 +73,7 @@ export interface TimeMark {
   readonly label: string;
 }
 
-/** Slow syncs can be hundreds, and have a chart of their own. */
+/** Omits slow fsyncs: there can be hundreds, and they have their own chart. */
 export function eventMarks({ events = [] }: { readonly events?: readonly RunEvent[] | undefined }): TimeMark[] {
   return events.filter(({ kind }) => kind !== 'slow-fsync').map(({ t, kind }) => ({ t, ...EVENT_MARKS[kind] }));
 }
@@ -96,7 +96,7 @@ export function withMarks(marks: readonly TimeMark[], span: number, { layers, ..
 function markLayers(marks: readonly TimeMark[], spanS: number, width: WidthName): object[] {
   const events = [...marks].sort((a, b) => a.t - b.t);
   if (events.length === 0) return [];
-  // One line for each pixel, so that a thousand slow syncs do not make a thousand shapes.
+  // Draw at most one line per pixel, so that a thousand events do not create a thousand shapes.
   const pixels = events.map(({ t }) => Math.round((800 * t) / spanS));
   const times = events.filter((_, i) => pixels[i] !== pixels[i - 1]).map(({ t }) => t);
   const mark = { type: 'text', color: COLOUR.text, fontSize: 11, fontWeight: 'bold', baseline: 'bottom' };

@@ -1,4 +1,4 @@
-/** Findings, and what to do about them: the report of `advise`, and a part of others. */
+/** Describes findings and their next steps, for `advise` and as part of other reports. */
 import { isActionable } from '../../judge/index.ts';
 import { countOf, type Finding, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
 import {
@@ -61,7 +61,7 @@ export function findingCard({ severity, title, text, because, settle, source }: 
   return { ...BADGES[severity], title: `${title}.`, text, more };
 }
 
-/** What is good to know, but needs no action. */
+/** A note with the informational findings, which need no action. */
 export function remarks(findings: readonly Finding[], disk: Probe | undefined): Blocks {
   const notes = findings.filter(({ severity }) => severity === 'info').map(({ title, text }) => `${title}. ${text}`);
   return note(joined([...notes, probeRemarks(disk)], ' '));
@@ -69,7 +69,7 @@ export function remarks(findings: readonly Finding[], disk: Probe | undefined): 
 
 const MOST_ACTIONS = 3;
 
-/** The most important findings that one can act on, in order. */
+/** Returns the most severe actionable findings. */
 export function actionsFor(findings: readonly Finding[]): Item[] {
   return findings
     .filter(isActionable)

@@ -1,4 +1,4 @@
-/** An assessment at a glance: one answer, the checks of the probe, a row for each load, and the settings. */
+/** The summary of an assessment: headline, disk checks, one row per workload, and next steps. */
 import { isOfProbe, loadReasons, loadVerdict } from '../../judge/index.ts';
 import { assessmentDecision } from '../../assemble/run.ts';
 import { countOf, formatMs, type Probe, type Run, type Verdict } from '../../results/run/index.ts';
@@ -14,7 +14,7 @@ export function assessmentSummary(
   advice: Advice,
 ): Required<Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'notes' | 'next'>> {
   const probe = disk ?? runs.find((run) => run.disk !== undefined)?.disk;
-  // An earlier release stored no decision, and can have decided otherwise.
+  // Earlier releases stored no decision, and their verdict may differ from the recomputed one.
   const isDecided = decision.verdict === verdict;
   const isByProbe = probe?.verdict === verdict && (isOfProbe(decision) || !isDecided);
   const isSettled = verdict === 'pass' && probe?.verdict === 'inconclusive';
@@ -24,7 +24,7 @@ export function assessmentSummary(
       `The verdict is based on the disk probe, because this host could not evaluate ${countOf(undecided.length, 'workload')}.`,
     isSettled && 'The disk probe alone was inconclusive, but all workloads passed on this disk.',
   ];
-  // The row of a failed load has the figure.
+  // A failed workload's row already shows the value.
   const decided = verdict === 'fail' && decision.row ? decision.note : decision.text;
   const notes: Item[] = [
     ...(isByProbe || isSettled || !isDecided || !decided ? [] : [{ mark: verdict, text: decided }]),
@@ -55,7 +55,7 @@ function loadSentence(verdict: Verdict, load: string | undefined, probe: Probe |
   return `Workload ${load} ${OUTCOMES[verdict]}${probe === undefined ? '' : ` on ${probe.path}`}`;
 }
 
-/** A load that fails shows the limit that it missed, and one that passes its response time. */
+/** The row shows the missed limit for a failed workload, and the p99 latency for a passing one. */
 function loadRow(run: Run, whole: Verdict): CheckRow {
   const verdict = loadVerdict(run);
   const { name } = run.profile;

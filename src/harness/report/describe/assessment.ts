@@ -1,4 +1,4 @@
-/** A disk and several loads on it: the answer, what to do, the loads, the disk. */
+/** The report of `assess`: verdict, next steps, settings, workloads and disk probe. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { loadReasons, loadVerdict } from '../../judge/index.ts';
 import { sharingMembers } from '../../results/run/describe.ts';
@@ -149,7 +149,7 @@ function databaseSizesText({ database }: Probe, { sizing }: Advice): string | un
   if (probed === estimated) return undefined;
   return `The disk probe assumed a database size of ${probed}. The recommended settings use the largest size estimated for any workload, ${estimated}.`;
 }
-/** The answer has the warnings and the next step of an inconclusive probe, or says that the members settled it. */
+/** Drops the findings that the summary already covers, such as an inconclusive probe's warnings and next step. */
 function notYetSaid(findings: readonly Finding[], verdict: Verdict, probe: Probe | undefined): Finding[] {
   const isUndecided = verdict !== 'fail' && probe?.verdict === 'inconclusive';
   const said = probe?.warnings.filter(({ rulesOutVerdict }) => rulesOutVerdict).map(({ code }) => `disk-${code}`) ?? [];
@@ -161,7 +161,7 @@ function notYetSaid(findings: readonly Finding[], verdict: Verdict, probe: Probe
     );
 }
 
-/** Why the probe and the members have different figures for one disk. */
+/** Explains why the probe and the members report different fsync latencies for the same disk. */
 function syncsText({ walFsyncMs }: Probe, runs: readonly Run[]): string | undefined {
   const [slowest] = runs.toSorted((a, b) => (b.server.walFsyncMs.p99 ?? 0) - (a.server.walFsyncMs.p99 ?? 0));
   if (!isMeasured(walFsyncMs) || slowest === undefined || !isMeasured(slowest.server.walFsyncMs)) return undefined;

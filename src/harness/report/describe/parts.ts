@@ -25,7 +25,7 @@ import { type LabelledLatency, percentileChart } from '../charts/distribution.ts
 import { SERIES } from '../charts/draw.ts';
 import { noiseText } from '../../wording/comparison.ts';
 
-/** The known parts, in one line. */
+/** Joins the non-empty parts. */
 export function joined(parts: readonly (string | false | null | undefined)[], separator = ' · '): string {
   return parts.filter(Boolean).join(separator);
 }
@@ -34,12 +34,12 @@ export function ifKnown<Value>(value: Value | null | undefined, format: (value: 
   return value === null || value === undefined ? undefined : format(value);
 }
 
-/** For the bar of a check. Undefined unless both figures are known, and the `whole` is above zero. */
+/** Returns the fraction for a check's bar, or undefined if a value is unknown or `whole` is zero. */
 export function shareOf(part: number | null | undefined, whole: number | undefined): number | undefined {
   return typeof part === 'number' && whole ? part / whole : undefined;
 }
 
-/** For an estimate, which is not exact to three digits. */
+/** Rounds an estimate to two significant digits. */
 export function roughly(value: number): number {
   return Number(value.toPrecision(2));
 }
@@ -62,14 +62,14 @@ export function whatToDo(steps: readonly (string | Item)[]): Blocks {
   return section('Next steps', list(steps, 'steps'));
 }
 
-/** One line for each latency. */
+/** A percentile chart with one line per latency distribution. */
 export function byPercentile(name: string, title: string, caption: string, lines: readonly LabelledLatency[]): Blocks {
   const cut = lines.length > SERIES.length && `The chart shows the first ${SERIES.length} of ${lines.length}.`;
   const text = joined([caption, 'The percentile axis uses a log scale.', cut], ' ');
   return chart(name, () => percentileChart(title, text, lines));
 }
 
-/** What another person needs to repeat a measurement. */
+/** The command, host and settings needed to reproduce a measurement. */
 export function runAgain(command?: string, machine?: Environment, more: readonly Fact[] = []): Blocks {
   const circumstances = folded('Host and settings', facts([...more, ...machineFacts(machine)]));
   return detail(section('Reproduce this result', paste(command), circumstances));
@@ -79,7 +79,7 @@ export function labelsOf(machine: Environment | undefined): string[] {
   return Object.entries(machine?.labels ?? {}).map(([name, value]) => `${name}=${value}`);
 }
 
-/** `node-3 · m6i.large · rack=3`; empty for documents that do not name their machine. */
+/** Formats the host, such as `node-3 · m6i.large · rack=3`. Empty if the result does not name one. */
 export function machineText(machine: Environment | undefined): string {
   return joined([machine?.hostName, machine?.instanceType, ...labelsOf(machine)]);
 }
@@ -100,7 +100,7 @@ export function machineFacts(machine: Environment | undefined): Fact[] {
   ];
 }
 
-/** Undefined for a run that was not timed. */
+/** Describes the host's CPU speed, or returns undefined if the run did not measure it. */
 export function speedText(run: Run): string | undefined {
   const noise = ifKnown(cpuNoise(run), (one) => `noisy: ${noiseText(one)}`);
   return ifKnown(run.cpuSuite, ({ p50Ms }) =>
@@ -108,7 +108,7 @@ export function speedText(run: Run): string | undefined {
   );
 }
 
-/** A time uses a share of its limit, and a load a share of what the volume has. */
+/** Returns the utilization: latency relative to its limit, or demand relative to the volume's capacity. */
 export function shareOfCheck({
   measured,
   needed,

@@ -1,4 +1,4 @@
-/** The verdict of a run in words. */
+/** The headline and check rows of a run. */
 import { isMiss, loadReasons, loadVerdict } from '../../judge/index.ts';
 import { headroomSentence } from '../../wording/load.ts';
 import { NOTHING_MEASURED, withNext } from '../../wording/run/reasons.ts';
@@ -30,7 +30,7 @@ export const OUTCOMES: Readonly<Record<Verdict, string>> = {
   inconclusive: 'was inconclusive',
 };
 
-/** What must be known before the figures: that the disk was simulated, or shared. */
+/** States the test conditions that qualify the results, such as a simulated or shared disk. */
 export function conditionsText(run: Run, isClusterNamed = false): string {
   const { diskModel, diskModelConfidence, neighbour, fill, snapshot, links } = run.target;
   const trust = diskModelConfidence === undefined ? '' : ` (based on ${MODEL_TRUST[diskModelConfidence]})`;
@@ -47,7 +47,7 @@ export function conditionsText(run: Run, isClusterNamed = false): string {
   return joined(sentences, '');
 }
 
-/** `event-flood (300 nodes)`. Its database is among the conditions. */
+/** Formats the workload name, such as `event-flood (300 nodes)`. `conditionsText` reports the database size. */
 export function loadName({ profile, cluster }: Run): string {
   const stated = clusterText({ ...cluster, databaseBytes: undefined });
   return stated === undefined ? profile.name : `${profile.name} (${stated})`;
@@ -59,7 +59,7 @@ function linksText({ rttMs, leaderWriteMs, followerWriteMs }: NonNullable<Run['t
   return `${links}. A single write took ${formatMs(leaderWriteMs)} on the leader and ${formatMs(followerWriteMs)} on a follower. `;
 }
 
-/** How the target handled one load, as a line of progress. The disk probe, which all loads share, is left out. */
+/** A progress line with one workload's result. It ignores the disk probe, which all workloads share. */
 export function loadLine(run: Run): string {
   const verdict = loadVerdict(run);
   const text = verdict === 'pass' ? responseText(run) : (loadReasons(run)[0]?.text ?? NOTHING_MEASURED);
@@ -80,7 +80,10 @@ export function runHeadline(run: Run): string {
   return opening + load + (isCurrent ? decided! : `The recorded verdict is ${verdict}.`);
 }
 
-/** A wrong answer, an unsafe volume or a failed probe is worse than a slow load, and says itself what to do. */
+/**
+ * True if the cause explains the worst reason. A failed consistency check, unsafe volume or failed probe takes precedence and has its
+ * own next step.
+ */
 export function isExplained([first]: readonly Reason[], cause: RunCause | undefined): cause is RunCause {
   return cause !== undefined && first !== undefined && (isMiss(first) || first.metric === 'partial');
 }
@@ -89,7 +92,7 @@ function missedText(run: Run, { because }: RunCause): string {
   return `${loadName(run)} ${OUTCOMES[run.verdict === 'fail' ? 'fail' : 'inconclusive']}: ${because}.`;
 }
 
-/** A row for each limit, and a note for what a row cannot say. */
+/** Returns a row for each check, and notes for what does not fit in a row. */
 export function limitRows(run: Run): { checks: CheckRow[]; notes: Item[] } {
   const marked = (run.reasons ?? []).map((reason) => ({
     ...reason,
@@ -108,9 +111,9 @@ export function limitRows(run: Run): { checks: CheckRow[]; notes: Item[] } {
 
 const ERROR_METRICS = ['total.errors', 'total.errorShare'];
 
-/** The count of errors, their share, and the share of completed requests are one fact, unless requests were never sent. */
+/** Error count, error rate and completion rate are redundant, unless some requests were never sent. */
 function isRepeated({ metric, verdict }: Reason, { reasons = [], total }: Run): boolean {
-  // The worst reason is the first.
+  // Reasons are sorted worst first.
   const errors = reasons.find((one) => one.row !== undefined && ERROR_METRICS.includes(one.metric));
   if (errors === undefined) return false;
   if (ERROR_METRICS.includes(metric)) return metric !== errors.metric;
@@ -130,7 +133,7 @@ function handledText(run: Run): string {
   return `${loadName(run)} passed: ${responseText(run)}.`;
 }
 
-/** The figure that decides about a load, with its limit. */
+/** Formats the workload's main latency percentile with its limit. */
 function responseText(run: Run): string {
   const limit = firstResponseLimit(run.profile.thresholds);
   const quantile = responseLimitMs(run) === undefined && limit ? limit.quantile : 'p99';

@@ -1,4 +1,4 @@
-/** The measurements behind the verdict of a run: the load, the disk, and the metrics of the members. */
+/** The charts and tables behind a run's verdict: requests, disk and member metrics. */
 import {
   countOf,
   formatBytes,
@@ -22,7 +22,7 @@ import { byPercentile, ifKnown, orDash, percentiles } from './parts.ts';
 import { probeEvidence } from './probe-evidence.ts';
 import { snapshotTable } from './snapshot.ts';
 
-/** They show the answer. A search begins with its curve. */
+/** The charts shown directly below the verdict. A headroom search shows its curve first. */
 export function mainCharts(run: Run): Blocks {
   const slices = slicesOf(run);
   return (

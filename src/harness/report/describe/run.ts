@@ -1,4 +1,4 @@
-/** One run: the verdict, what to do, why, and the measurements behind it. */
+/** The report of one run: verdict, cause, findings, settings and measurements. */
 import { isAside } from '../../judge/index.ts';
 import { fellBehind } from '../../judge/run/schedule.ts';
 import { causeText } from '../../wording/run/findings.ts';
@@ -43,7 +43,7 @@ import { adviceOf, settingChanges, settingsSection, sizingWarnings } from './set
 
 export function describeRun(run: Run, { summary }: ReportOptions = {}, subject = run.profile.name): Blocks {
   const [{ verdict, reasons = [], cause, findings }, advice] = [run, adviceOf([run])];
-  // These are among the reasons.
+  // These warnings already appear as reasons.
   const warnings = (run.warnings ?? []).filter(({ code }) => !['cut-short', 'no-metrics', VOLUME_FULL].includes(code));
   const { checks, notes } = limitRows(run);
   const [action, ...more] = reasons[0]?.verdict === verdict && isExplained(reasons, cause) ? cause.steps : [];
@@ -106,7 +106,7 @@ export function describeRun(run: Run, { summary }: ReportOptions = {}, subject =
   ];
 }
 
-/** Of a summary. More would leave no room for the rest of one screen. */
+/** The maximum number of check rows that lets a summary fit on one screen. */
 const MOST_ROWS = 7;
 
 function mostImportant(checks: readonly CheckRow[]): readonly CheckRow[] {
@@ -118,7 +118,7 @@ function mostImportant(checks: readonly CheckRow[]): readonly CheckRow[] {
   return [...all.slice(0, MOST_ROWS - 1), { mark, name: countOf(rest.length, 'more check'), value: '', limit: '' }];
 }
 
-/** The latency distribution, and what no check shows. */
+/** Returns the key metrics: the latency distribution, and values that no check shows. */
 function figuresOf(run: Run): Figure[] {
   const isChecked = (metric: string): boolean => run.reasons?.some((one) => one.metric === metric) ?? false;
   const figures: Figure[] = [];
@@ -161,7 +161,7 @@ function behindNotes(run: Run): Item[] {
   ];
 }
 
-/** The highest rate that met the objective, and the lowest that did not. */
+/** Shows the highest rate that met the SLO, and the lowest that did not. */
 function kneeFigure({ slo, maxRatePerS, intervalPerS, headroom }: Knee): Figure {
   const value = maxRatePerS === null ? 'not found' : formatRate(maxRatePerS);
   const beyond =

@@ -1,4 +1,4 @@
-/** Several runs side by side, and each in full. */
+/** Compares several runs, and includes the full report of each. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { historyOf } from '../history.ts';
 import {
@@ -25,7 +25,7 @@ export function describeRuns({ runs }: ResultOf<'runs'>, options: ReportOptions 
   if (runs.length === 1) return describeRun(first, options);
   const history = historyOf(runs);
   const hasRepeats = history.series.length < runs.length;
-  // More runs do not fit side by side.
+  // Too many runs for a comparison are shown as a history.
   if (hasRepeats && runs.length > SERIES.length) return describeHistory(history);
   const verdict = worstVerdict(runs.map((run) => run.verdict));
   const count = runs.filter((run) => run.verdict === verdict).length;

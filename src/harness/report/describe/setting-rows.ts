@@ -11,7 +11,7 @@ const { heartbeatDefault, electionDefault } = DEFAULT_THRESHOLDS;
 type Timeouts = Readonly<Record<'heartbeatMs' | 'electionMs', number>>;
 type Sentence = string | false | undefined;
 
-/** `current` is undefined if the user's timeouts are unknown. They may be longer already, as on k3s. */
+/** `current` is undefined if the user's timeouts are unknown. They may already be longer, as on k3s. */
 export function timeoutsRow(advised: Timeouts, current: Timeouts | undefined, ...basis: Sentence[]): Fact {
   const values = `${formatMs(advised.heartbeatMs)} heartbeat, ${formatMs(advised.electionMs)} election timeout`;
   const { heartbeatMs = heartbeatDefault.value, electionMs = electionDefault.value } = current ?? {};

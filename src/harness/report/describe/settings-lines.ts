@@ -15,7 +15,7 @@ export interface Snippets {
   /** The user's settings are unknown, so the snippets are for a cluster with the defaults of its distribution. */
   readonly isNew: boolean;
   readonly isKubernetes: boolean;
-  /** What to fix before the settings are applied. */
+  /** A problem to fix before applying the settings. */
   readonly warning: string | undefined;
 }
 
@@ -37,7 +37,7 @@ export function snippetText({ settings, isNew, warning }: Snippets, format: Sett
   return warning === undefined || format === 'flags' ? lines : `# ${warning}\n${lines}`;
 }
 
-/** The one collapsed section of a report's settings. */
+/** The collapsed "Configuration snippets" section. */
 export function snippetsSection(snippets: Snippets, placements: Blocks, sources: string): Blocks {
   const linesIn = (format: SettingFormat): Blocks => {
     const electionMs = pastedElectionMs(snippets.settings, format);

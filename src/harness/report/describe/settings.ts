@@ -19,16 +19,16 @@ import { joined } from './parts.ts';
 import { compactionRow, quotaRow, roundTripText, SETTINGS_TITLE, snapshotRow, timeoutsRow } from './setting-rows.ts';
 import { type Snippets, snippetsSection } from './settings-lines.ts';
 
-/** Probes have only recommendations. */
+/** The input for the settings section. A probe supplies only `recommendations`. */
 export interface Advice {
   readonly recommendations: readonly Recommendation[];
   readonly sizing?: Sizing | undefined;
   readonly runs?: readonly Run[];
-  /** What etcd can use of the probed volume. */
+  /** The space available to etcd on the probed volume. */
   readonly roomBytes?: number | undefined;
 }
 
-/** The advice of one run, or of the runs of an assessment together. */
+/** Combines the recommendations of one run, or of all runs in an assessment. */
 export function adviceOf(runs: readonly Run[]): Advice {
   return {
     recommendations: adviceForAll(runs.map(harmlessAdvice)),
@@ -38,15 +38,15 @@ export function adviceOf(runs: readonly Run[]): Advice {
   };
 }
 
-/** Of the placements in a recommendation's `cases`, the one that applies until the round trip is measured: several zones. */
+/** The index in a recommendation's `cases` that applies until the peer RTT is measured: multi-zone. */
 const ASSUMED_PLACEMENT = 1;
 
-/** Members that were started for a test are gone, so their settings are not the user's. */
+/** True if etcdmark started the members, in which case their settings are not the user's. */
 function isStarted({ runs = [] }: Advice): boolean {
   return runs.some(({ target }) => target.kind !== 'endpoints');
 }
 
-/** Each recommendation with one value, and only with a current value that is the user's. */
+/** Resolves each recommendation to a single value, and drops current values that are not the user's. */
 function forUser(advice: Advice): Recommendation[] {
   return advice.recommendations.map((one) => {
     const isLowered = !(one.setting in RAISED_ONLY);
@@ -71,7 +71,7 @@ export function snippetsOf(advice: Advice): Snippets {
   };
 }
 
-/** The block of a whole report. */
+/** The settings section of a full report. */
 export function settingsSection(advice: Advice): Blocks {
   const { recommendations } = advice;
   const sources = [...new Set(recommendations.map(({ source }) => source))];
@@ -103,7 +103,7 @@ export function settingChanges(advice: Advice): Blocks {
   return settingsInShort({ ...advice, recommendations: advice.recommendations.filter(isShown) });
 }
 
-/** What ends in an outage unless the user acts. */
+/** Warns about growth that leads to an outage unless the user acts. */
 export function sizingWarnings({ sizing, runs = [] }: Advice): Item[] {
   const uncompacted = sizing && uncompactedText(sizing);
   const isKept = runs.some(({ facts }) => facts?.objects?.kinds.some((kind) => kind.isKept));
@@ -112,7 +112,7 @@ export function sizingWarnings({ sizing, runs = [] }: Advice): Item[] {
   return uncompacted ? [{ mark: 'warning', text: joined([`${uncompacted}.`, kept], ' ') }] : [];
 }
 
-/** With a probe, the free space is among the checks. */
+/** The volume row is omitted after a probe, whose checks already include the free space. */
 function sizeRows({ sizing, roomBytes, runs = [] }: Advice): Fact[] {
   if (sizing === undefined) return [];
   const condition = sizing.autoCompaction ? 'with the compaction below' : 'under sustained load';
@@ -167,7 +167,7 @@ function quotaOf({ current, recommended, because }: Recommendation, advice: Advi
   return quotaRow(Number(recommended), Number(current), because[0] && `${because[0].text}.`, resize);
 }
 
-/** Undefined if the round trip is known. */
+/** A table of timeouts by topology. Empty if the peer RTT is known. */
 function placementsTable({ recommendations }: Advice): Blocks {
   const [heartbeat, election] = recommendations.filter(isTimeout);
   const rows = (heartbeat?.cases ?? []).map(({ when, recommended }, i) => {

@@ -1,4 +1,4 @@
-/** What all formats do with text. */
+/** Text sanitizing and word splitting shared by all formats. */
 
 /** Control characters, line separators, and the marks that reverse the direction of text. */
 const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
@@ -8,7 +8,7 @@ export function printable(text: string): string {
   return text.replaceAll(CONTROLS, ' ');
 }
 
-/** Keeps lines and tabs. Other control characters become no space, because that would split a word of a command. */
+/** Keeps newlines and tabs. Other control characters become U+FFFD, because a space would split a word of a command. */
 export function pasteable(text: string): string {
   return text.replace(/\n$/, '').replaceAll(CONTROLS, (char) => ('\n\t'.includes(char) ? char : '\ufffd'));
 }

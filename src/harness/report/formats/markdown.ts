@@ -6,7 +6,7 @@ import { pasteable, printable, wordsOf } from './characters.ts';
 
 /** GitHub accepts step summaries of up to 1,024 KiB. */
 const MOST_CHARACTERS = 200_000;
-/** Other links lead to files or anchors of a page, or could end the link early. */
+/** Only web URLs become links. Other targets are local to the HTML report, or could break out of the link syntax. */
 const WEB_ADDRESS = /^https:\/\/[\w./#?=&%:+-]+$/;
 
 export function toMarkdown(blocks: readonly Block[]): string {
@@ -15,7 +15,7 @@ export function toMarkdown(blocks: readonly Block[]): string {
   return `${text.slice(0, text.lastIndexOf('\n', MOST_CHARACTERS))}\n\nThis summary was truncated. See report.html for the full report.\n`;
 }
 
-/** `level` is that of the headings. */
+/** `level` is the heading level. */
 function blocksText(blocks: readonly Block[], level: number): string {
   return paragraphs(blocks.map((block) => blockText(block, level)));
 }

@@ -92,7 +92,7 @@ async function blockHtml(block: Block, place: Place): Promise<HtmlValue> {
   }
 }
 
-/** A longer word may break, so that a headline fits a phone. */
+/** Longer words may wrap, so that a headline fits on a phone. */
 const MOST_UNBROKEN_CHARACTERS = 24;
 
 /** Browsers break lines at spaces, hyphens and slashes: `2 MB/s` and `ci-200-jobs` stay whole. */
@@ -118,7 +118,7 @@ function itemHtml({ title, text, aside, href }: Item): HtmlValue {
   ];
 }
 
-/** Of an answer that would fill four lines in large type, only the first full sentence is the headline. */
+/** Splits a long headline, so that only its first sentence is set in large type. */
 const LONG_ANSWER = /^(?=.{150})(.{40,}?\.) (\p{Lu}.*)$/su;
 
 async function answerHtml(block: Answer, place: Place): Promise<Html> {
@@ -165,10 +165,10 @@ function checkHtml({ mark, name, value, limit, share }: CheckRow, hasBars: boole
   </tr>`;
 }
 
-/** Facts with a longer value get the whole width of the page. */
+/** A list with a longer value uses one full-width column, because the value would wrap in a narrow one. */
 const MAX_COLUMN_CHARS = 32;
 
-/** Where the limit is marked on a bar of 100. The rest shows how far a figure is beyond it. */
+/** The position of the limit marker on a bar of width 100. The rest of the bar shows the excess. */
 const LIMIT_AT = 70;
 
 function barHtml(share: number): Html {
@@ -196,7 +196,7 @@ function figureHtml({ label, value, note, verdict }: Figure): Html {
 async function sectionHtml({ title, blocks, isFolded, id }: Section, place: Place): Promise<Html> {
   const body = await blocksHtml(blocks, { ...place, within: title });
   if (isFolded) {
-    // A link to the content of details opens them.
+    // The id is on the content, because linking to it expands the details.
     return html`<details class="more">
       <summary>${prose(title)}</summary>
       <div id="${id ?? unique('more', place)}">${body}</div>
@@ -267,7 +267,7 @@ async function chartHtml(chart: Chart, id: string): Promise<Html> {
   </figure>`;
 }
 
-/** Shows dashes and letters too, so that a reader does not need the colour. */
+/** Legend swatches include dashes and letters, so that they do not rely on color. */
 function swatch({ mark, colour, dash = [], letter }: LegendEntry): string {
   const open = '<svg class="swatch" viewBox="0 0 28 12" width="28" height="12" aria-hidden="true">';
   const fill = COLOUR[colour];

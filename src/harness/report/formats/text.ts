@@ -22,16 +22,16 @@ export interface TextOptions {
 }
 
 interface Layout extends TextOptions {
-  /** Narrower than a pipe, in which a row of a table stays one line for scripts. */
+  /** True if the terminal is narrower than piped output. Only then are tables split, so that scripts get one line per row. */
   readonly isNarrow: boolean;
 }
 
 const PIPE_WIDTH = 100;
 
-/** Text is not narrower or wider than this, whatever the width of the terminal. */
+/** Bounds for the text width, regardless of the terminal's width. */
 const WIDTHS = { least: 40, most: 110 };
 
-/** A summary fits the smallest usual terminal. Its lines leave room for the path of a report. */
+/** A summary fits a small terminal, with lines to spare for the report's path. */
 const SUMMARY = { width: 80, lines: 28 };
 
 export function toText(
@@ -41,7 +41,7 @@ export function toText(
   const columns = Math.min(summary ? SUMMARY.width : WIDTHS.most, Math.max(WIDTHS.least, width));
   const options = { color, width: columns, isNarrow: width < PIPE_WIDTH };
   const most = Math.max(0, ...blocks.map((block) => itemsOf(block).length));
-  // Sections, such as those of a failed gate, follow the one screen and take no room from it.
+  // Sections, such as those of a failed gate, come after the summary and do not count toward its height.
   const lineCount = (all: readonly Block[]): number =>
     blocksText(
       all.filter(({ type }) => type !== 'section'),
@@ -54,7 +54,7 @@ export function toText(
   return `${blocksText(shown, options)}\n`;
 }
 
-/** What a summary that is too long can leave to the details. */
+/** Returns the items that an overlong summary may defer to --details. */
 function itemsOf(block: Block): readonly Item[] {
   return block.type === 'answer' ? block.notes : block.type === 'list' ? block.items : [];
 }
@@ -92,7 +92,7 @@ function padded(text: string, width: number): string {
   return text + padding(text, width);
 }
 
-/** For text that starts in `column`. Its later lines start there too. */
+/** Wraps text that starts at `column`, with a hanging indent. */
 function hanging(text: string, column: number, { width }: TextOptions): string {
   return wrap(text, width - column).replaceAll('\n', `\n${' '.repeat(column)}`);
 }
@@ -107,7 +107,7 @@ function sign(mark: Mark | undefined, options: TextOptions): string {
   return mark === undefined ? '' : `${paint(mark, MARKS[mark].sign, options)} `;
 }
 
-/** An empty line sets blocks apart, but not sentences, lines or lists that follow their like. */
+/** Separates blocks with an empty line, except consecutive paragraphs, lines, lists or cards. */
 function blocksText(blocks: readonly Block[], options: Layout): string {
   const texts = blocks.map((block, i) => {
     const goesOn = block.type === blocks[i - 1]?.type && ['paragraph', 'line', 'list', 'cards'].includes(block.type);
@@ -176,7 +176,7 @@ function figureLine({ label, value, note }: Figure, options: TextOptions): strin
   return `  ${padded(printable(label), 16)} ${figure} ${paint('dim', hanging(note, 30, options), options)}`.trimEnd();
 }
 
-/** A name that would leave less for its limit gets a line of its own. */
+/** Columns reserved for a check's limit. A name that would leave fewer gets its own line. */
 const LEAST_LIMIT_COLUMNS = 20;
 
 function checkLines(checks: readonly CheckRow[], options: TextOptions): string[] {
@@ -203,7 +203,7 @@ function cellText(cell: Cell = ''): string {
   return printable('text' in cell ? `${cell.mark ? `${MARKS[cell.mark].sign} ` : ''}${itemText(cell)}` : cell.verdict);
 }
 
-/** A table of words that is too wide becomes one paragraph for each row. On a narrow terminal, one of figures goes on below itself. */
+/** A text table that is too wide becomes one paragraph per row. On a narrow terminal, a numeric table is split into stacked tables. */
 function tableLines({ title, columns, rows, words }: DataTable, options: Layout): string[] {
   const widths = columns.map((_, i) => Math.max(...[columns, ...rows].map((row) => stringWidth(cellText(row[i])))));
   const fitting =

@@ -1,4 +1,4 @@
-/** Why a run missed a limit, in words: those of a diagnosis, unless a run has better ones. */
+/** Messages for the cause of a missed limit. They reuse the diagnosis messages, with some run-specific overrides. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { MissedLimit } from '../../judge/diagnosis/case.ts';
 import type { CauseRuling } from '../../judge/diagnosis/cause.ts';
@@ -31,7 +31,7 @@ export function wordedCause({ causes, context }: RunCauses, largerQuotaBytes: nu
     .map(({ code, because, evidence }) =>
       code === 'slo-below-fsync' ? `In addition, ${because}. ${evidence[0]}` : `Possible side effect: ${because}.`,
     );
-  // A command at the end gets no full stop, so that it can be pasted.
+  // A step that ends in a command gets no period, so that it can be pasted.
   const steps = first.steps.map((step) => (/\.$|: (etcdmark |--|go )/.test(step) ? step : `${step}.`));
   return { ...first, evidence: [...first.evidence, ...also], steps };
 }
@@ -59,7 +59,7 @@ function forRun(
     check!.id === 'wal-fsync' ? `Move ${names} to a faster, dedicated disk` : remedyText(check!.usualRemedy!),
   ];
   const remedy = present(remedies)[0];
-  // Several members on one disk say little about it, so a better disk is only the second step.
+  // Members sharing a disk overload it, so retrying with one member comes before replacing the disk.
   const isTriedAlone = sharing !== undefined && check!.id !== 'stall' && run.disk?.verdict !== 'fail';
   const where = isTriedAlone ? ` for the ${sharing} members that share it` : names === 'etcd' ? '' : ` on ${names}`;
   const cpuMs = isSlow ? Math.min(ms.cpu ?? 0, slowMs) : 0;

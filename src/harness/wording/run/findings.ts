@@ -1,4 +1,4 @@
-/** The findings of a run in words. */
+/** Messages for a run's findings. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Unsafe, DiskCheck } from '../../judge/disk/shapes.ts';
 import { DURABILITY } from '../../judge/disk/volume.ts';
@@ -26,18 +26,18 @@ import { checkNames, remedyText, sharedDiskText, unsafeWords, wordedCheck } from
 import { worded, type Wording } from '../wording.ts';
 import { nextStep } from './next-steps.ts';
 
-/** `text` says what it means, if the title and the next step do not. */
+/** `text` is an explanation, for when the title and the next step are not enough. */
 type Words = Pick<Finding, 'title'> &
   Partial<Pick<Finding, 'because' | 'source'> & Record<'text' | 'next', string | undefined>>;
 
 export interface Explained {
   readonly run: MeasuredRun;
   readonly cause: RunCause | undefined;
-  /** What is known against the volume of started members. */
+  /** Why the volume of the started members is unsafe, if it is. */
   readonly unsafe: Unsafe | undefined;
-  /** The figures behind the cause, or behind there being none. */
+  /** The evidence for the cause, or for the absence of one. */
   readonly because: Evidence[];
-  /** The WAL's p99 that advice uses. */
+  /** The WAL fsync p99 that recommendations are based on. */
   readonly syncs: Evidence | undefined;
 }
 
@@ -228,7 +228,7 @@ export function wordedFinding(found: FindingRuling, context: Explained): Finding
   return { code, severity, title, text: text ?? next ?? '', because, ...definedOf({ settle }), source };
 }
 
-/** One finding for each code. A finding that not all runs have names those that do, unless it is about the disk, which all share. */
+/** Merges the runs' findings by code. A finding that applies to only some runs names them, unless it concerns the shared disk. */
 export function commonFindings(runs: readonly Run[]): Finding[] {
   const all = runs
     .flatMap(({ findings }) => findings)

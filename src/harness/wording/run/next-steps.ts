@@ -1,4 +1,4 @@
-/** Next steps that repeat a load with other options. They are whole commands, so they work whichever command prints them. */
+/** Next steps that rerun a workload with other options. Each is a complete command, so it works whichever command prints it. */
 import { type OptionChanges, withOptions } from '../../../common/base/shell.ts';
 import type { MeasuredRun } from '../../results/run/index.ts';
 
@@ -13,7 +13,7 @@ interface Step {
 const STEADY_AFTER_S = 60;
 
 export const STEPS = {
-  // Only `run` sends from other machines, and only to a cluster that they can reach.
+  // Only `run` supports remote generators, and only against a cluster that they can reach.
   strongerGenerator: ({ command, target }) =>
     target.kind === 'endpoints' && /^etcdmark run (?!.*--(hosts|kubernetes)\b)/.test(command)
       ? { text: 'Generate the load from other hosts', options: { '--hosts': 'HOST,HOST', '--generators': false } }

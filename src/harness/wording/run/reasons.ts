@@ -1,4 +1,4 @@
-/** The reasons of a run's verdict in words. */
+/** Messages for the reasons behind a run's verdict. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Excuse } from '../../judge/run/excuses.ts';
 import type { RunRuling } from '../../judge/run/reasons.ts';
@@ -19,7 +19,7 @@ import { worded, type Wording } from '../wording.ts';
 
 export const NOTHING_MEASURED = 'Nothing was measured.';
 
-/** A reason has a row, a note, or both. Its text is made of them. */
+/** A reason has a row, a note, or both. Its `text` is built from them. */
 type Words = Partial<Reason>;
 
 const REASONS: Wording<RunRuling, Words, MeasuredRun> = {
@@ -141,7 +141,7 @@ const STORAGE_NAMES: Readonly<Record<string, string>> = {
   'server.walSizeBytes': 'WAL size',
 };
 
-/** The name of a figure for people, or its path if it has none. */
+/** Returns a metric's display name, or its path if it has none. */
 export function metricName(path: string): string {
   const [, scope, figure = ''] = /^(total|operations\..+?)\.(\w+Ms\.[\w.]+|\w+)$/.exec(path) ?? [];
   const name = FIGURE_NAMES[figure] ?? percentileName(figure);
