@@ -83,21 +83,6 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
       await render({ schemaVersion: 1, kind: 'assessment', verdict: 'pass', runs }, 'html', { links }),
     );
     pages.set('assessment', pathToFileURL(assessment).href);
-    for (const [verdict, fsyncMedianMs] of [
-      ['pass', 1],
-      ['fail', 40],
-    ] as const) {
-      const disk = buildProbe({ medianMs: fsyncMedianMs, changes: { series: sustained.series, verdict } });
-      const loads = profiles.map((name) =>
-        upgraded(buildRun({ durationS: 8, name, fsyncMedianMs, changes: { disk, verdict } })),
-      );
-      const path = join(folder, `assessment-${verdict}.html`);
-      writeFileSync(
-        path,
-        await render({ schemaVersion: 1, kind: 'assessment', verdict, runs: loads }, 'html', { links }),
-      );
-      pages.set(`assessment-${verdict}`, pathToFileURL(path).href);
-    }
     const gate = await readResult(join(import.meta.dirname, '../../../golden/released/087bb78/gate.json'));
     for (const result of [gate, await plan({ nodes: 300, provider: 'aws' })]) {
       const path = join(folder, `${result.kind}.html`);
@@ -285,8 +270,6 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
   it.each([
     ['healthy', ['p50', 'p99', 'Errors']],
     ['awkward', ['p50', 'p99', 'Errors']],
-    ['assessment', ['WAL fsync p99', 'Errors']],
-    ['assessment', ['p50', 'p95', 'p99', 'Max']],
   ])('%s: the columns %j are visible on a phone', async (name, columns) => {
     await withPage(name, { width: 400, folded: true }, async (page) => {
       const edges = await page.evaluate(columnEdges, columns);
@@ -323,43 +306,6 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
     await page.emulateMedia({ colorScheme: 'dark' });
     expect(await seriousOf({ runOnly: ['color-contrast', 'link-in-text-block'] })).toEqual([]);
   });
-
-  it.each(['assessment-pass', 'assessment-fail'])(
-    '%s: shows each chart once, even with all details open',
-    async (name) => {
-      await withPage(name, { width: 1440 }, async (page) => {
-        // The description has the chart's figures, so it also reveals a copy under another title.
-        for (const selector of ['figure h4', 'figure .wide desc']) {
-          const texts = await page.locator(selector).allTextContents();
-          expect(texts.length).toBeGreaterThan(2);
-          expect([...new Set(texts)]).toEqual(texts);
-        }
-      });
-    },
-  );
-
-  it.each(['assessment-pass', 'assessment-fail'])(
-    '%s: prints its main sections on at most four pages',
-    async (name) => {
-      await withPage(name, { width: 1440, folded: true }, async (page) => {
-        await page.emulateMedia({ media: 'print' });
-        for (const selector of [
-          'h1',
-          '.checks',
-          '.facts',
-          '#workloads table',
-          '#disk-series .wide',
-          '#disk-fsync .wide',
-        ])
-          expect(await page.locator(selector).first().isVisible(), selector).toBe(true);
-        const margin = { top: '1cm', right: '1cm', bottom: '1cm', left: '1cm' };
-        for (const format of ['A4', 'Letter']) {
-          const pdf = (await page.pdf({ format, margin })).toString('latin1');
-          expect(pdf.match(/\/Type \/Page\b/g)?.length, format).toBeLessThanOrEqual(4);
-        }
-      });
-    },
-  );
 
   it('prints on white, with the data tables', async () => {
     await withPage('healthy', { width: 1440, dark: true }, async (page) => {

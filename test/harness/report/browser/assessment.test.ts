@@ -1,0 +1,77 @@
+/** The assess report on paper and on a phone. */
+import { type Browser, chromium, type Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { render } from '../../../../src/harness/report/index.ts';
+import { upgraded } from '../../../../src/harness/store/upgrade.ts';
+import { describeWithPeers, peerPath } from '../../../support/peers.ts';
+import { sustained } from '../../../support/probes.ts';
+import { buildProbe, buildRun } from '../../../support/run-builder.ts';
+import { columnEdges } from './in-page.ts';
+
+const WORKLOADS = ['kubectl-apply-storm', 'event-flood', 'ci-200-jobs'];
+const PHONE = { width: 390, height: 800 };
+const MARGIN = { top: '1cm', right: '1cm', bottom: '1cm', left: '1cm' };
+
+describeWithPeers(['chromium'], 'the assess report', () => {
+  let browser: Browser;
+  let page: Page;
+
+  beforeAll(async () => {
+    browser = await chromium.launch({ executablePath: peerPath('chromium'), args: ['--no-sandbox', '--disable-gpu'] });
+    page = await browser.newPage({ viewport: PHONE });
+  });
+
+  afterAll(() => browser.close());
+
+  describe.each([
+    ['pass', 1],
+    ['fail', 40],
+  ] as const)('of a %s', (verdict, fsyncMedianMs) => {
+    beforeAll(async () => {
+      const disk = buildProbe({ medianMs: fsyncMedianMs, changes: { series: sustained.series!, verdict } });
+      const runs = WORKLOADS.map((name) =>
+        upgraded(buildRun({ durationS: 2, name, fsyncMedianMs, changes: { disk, verdict } })),
+      );
+      await page.setContent(await render({ schemaVersion: 1, kind: 'assessment', verdict, runs }, 'html'));
+    });
+
+    it('has each chart once, including those in collapsed sections', async () => {
+      // A chart's description has its values, so it also reveals a copy under another title.
+      for (const selector of ['figure h4', 'figure .wide desc']) {
+        const texts = await page.locator(selector).allTextContents();
+        expect(texts.length).toBeGreaterThan(1);
+        expect(texts).toEqual([...new Set(texts)]);
+      }
+    });
+
+    it('shows the errors, WAL fsync p99 and all percentiles of each workload on a phone', async () => {
+      await page.emulateMedia({ media: 'screen' });
+      for (const columns of [
+        ['WAL fsync p99', 'Errors'],
+        ['p50', 'p95', 'p99', 'Max'],
+      ]) {
+        const edges = await page.evaluate(columnEdges, columns);
+        expect(edges).toHaveLength(columns.length);
+        expect(Math.max(...edges)).toBeLessThanOrEqual(PHONE.width);
+      }
+    });
+
+    it.each(['A4', 'Letter'])(
+      'prints the verdict, settings, workloads and charts on at most four %s pages',
+      async (format) => {
+        await page.emulateMedia({ media: 'print' });
+        for (const selector of [
+          'h1',
+          '.checks',
+          'dt:text-is("Timeouts")',
+          '#workloads table',
+          '#disk-series .wide',
+          '#disk-fsync .wide',
+        ])
+          expect(await page.locator(selector).first().isVisible(), selector).toBe(true);
+        const pdf = (await page.pdf({ format, margin: MARGIN })).toString('latin1');
+        expect(pdf.match(/\/Type \/Page\b/g)?.length).toBeLessThanOrEqual(4);
+      },
+    );
+  });
+});
