@@ -1,39 +1,39 @@
 name: etcdmark gate
-description: Fails if a candidate etcd is slower than the baseline, measured alternately on the same runner
+description: Fails if a candidate etcd regresses against a baseline. Both are benchmarked on the same runner
 
 inputs:
   baseline:
-    description: "What is known to be good: an etcd binary, a version such as 3.6.16, 'bundled' or host:port, then flags of etcd"
+    description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags"
     required: true
   candidate:
-    description: What must not be worse, written in the same way
+    description: The etcd under test, in the same format as the baseline
     required: true
   profiles:
-    description: Names or files of profiles to use in the place of the default scenarios, separated by commas or lines
+    description: Workload profiles (names or files) to run instead of the default scenarios, separated by commas or newlines
     default: ''
   time-budget:
-    description: Longest time to measure. The gate ends earlier if it is decided. Without it, 8m, and less with profiles
+    description: Maximum measurement time. The gate stops early once it has a verdict. Defaults to 8m, or less if profiles is set
     default: ''
   rules:
-    description: YAML file with the metrics, their thresholds and actions, or the preset 'upgrade'
+    description: YAML file with per-metric thresholds and actions, or 'upgrade' to compare etcd releases
     default: ''
   accepted:
-    description: YAML file with regressions that are accepted until a day
+    description: YAML file with accepted regressions and their expiry dates
     default: ''
   releases:
-    description: Where versions of etcd are downloaded from, such as a mirror
+    description: Base URL for etcd release downloads, such as a mirror
     default: ''
   live-etcd-at-risk:
-    description: "'true' allows the load on a disk that a running etcd uses, such as that of kind or k3s on the runner"
+    description: "Set to 'true' to allow load on a disk that a running etcd uses, for example kind or k3s on the runner"
     default: 'false'
   fail-on-inconclusive:
-    description: "'true' makes an inconclusive gate red. Otherwise it is a warning"
+    description: "Set to 'true' to fail the job if the gate is inconclusive. By default, that is only a warning"
     default: 'false'
   report:
-    description: HTML file to write, with each change and its interval
+    description: Path of an HTML report to write
     default: ''
   history:
-    description: File to which the result is appended as one line of JSON
+    description: Path of a history file. The result is appended as one line of JSON
     default: ''
   comment:
     description: "When to post the summary as a pull request comment: 'never', 'on-regression' or 'always'. Later runs update the comment"
@@ -47,7 +47,7 @@ inputs:
 
 outputs:
   verdict:
-    description: pass, fail or inconclusive
+    description: The gate's verdict (pass, fail or inconclusive)
     value: ${{ steps.gate.outputs.verdict }}
 
 runs:
@@ -57,7 +57,7 @@ runs:
     - uses: actions/setup-node@v5
       with:
         node-version: 22
-        # The packages of the repository that is tested are not ours.
+        # The cache would be keyed on the caller's lockfile, not on etcdmark's.
         package-manager-cache: false
     - name: Build etcdmark
       shell: bash
@@ -97,11 +97,11 @@ runs:
           3)
             echo 'verdict=inconclusive' >> "$GITHUB_OUTPUT"
             if [ "$FAIL_ON_INCONCLUSIVE" = true ]; then level=error; else level=warning code=0; fi
-            echo "::$level title=etcdmark gate::Inconclusive: the candidate may be worse. The job summary says what would decide."
+            echo "::$level title=etcdmark gate::Inconclusive: a regression could not be ruled out. See the job summary for next steps."
             ;;
           99)
             echo 'verdict=fail' >> "$GITHUB_OUTPUT"
-            echo '::error title=etcdmark gate::The candidate is worse than the baseline. The job summary has the figures.'
+            echo '::error title=etcdmark gate::The candidate regressed. See the job summary for details.'
             ;;
         esac
         exit "$code"

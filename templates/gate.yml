@@ -1,8 +1,8 @@
-# A GitLab CI/CD component: fails if a candidate etcd is slower than the baseline, measured alternately on the same runner.
+# A GitLab CI/CD component: fails if a candidate etcd regresses against a baseline. Both are benchmarked on the same runner.
 spec:
   inputs:
     etcdmark:
-      description: URL of the Git repository of etcdmark
+      description: URL of the etcdmark Git repository
     ref:
       description: Branch, tag or full commit SHA of etcdmark to run. Use the same one as in the include. Defaults to the default branch
       default: ''
@@ -10,30 +10,30 @@ spec:
       description: Name of the job. Each include of this component needs a different one
       default: etcdmark-gate
     baseline:
-      description: "What is known to be good: an etcd binary, a version such as 3.6.16, 'bundled' or host:port, then flags of etcd"
+      description: "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any etcd flags"
     candidate:
-      description: What must not be worse, written in the same way
+      description: The etcd under test, in the same format as the baseline
     profiles:
-      description: Names or files of profiles to use in the place of the default scenarios, separated by commas or lines
+      description: Workload profiles (names or files) to run instead of the default scenarios, separated by commas or newlines
       default: ''
     time-budget:
-      description: Longest time to measure. The gate ends earlier if it is decided. Without it, 8m, and less with profiles
+      description: Maximum measurement time. The gate stops early once it has a verdict. Defaults to 8m, or less if profiles is set
       default: ''
     rules:
-      description: YAML file with the metrics, their thresholds and actions, or the preset 'upgrade'
+      description: YAML file with per-metric thresholds and actions, or 'upgrade' to compare etcd releases
       default: ''
     accepted:
-      description: YAML file with regressions that are accepted until a day
+      description: YAML file with accepted regressions and their expiry dates
       default: ''
     releases:
-      description: Where versions of etcd are downloaded from, such as a mirror
+      description: Base URL for etcd release downloads, such as a mirror
       default: ''
     live-etcd-at-risk:
-      description: Allows the load on a disk that a running etcd uses, such as that of kind or k3s on the runner
+      description: Allow load on a disk that a running etcd uses, for example kind or k3s on the runner
       type: boolean
       default: false
     fail-on-inconclusive:
-      description: Makes an inconclusive gate red. Otherwise it is a warning
+      description: Fail the job if the gate is inconclusive. By default, that is only a warning
       type: boolean
       default: false
     stage:
@@ -81,7 +81,7 @@ spec:
       node /tmp/etcdmark/dist/main.js gate "$@" --junit gate.xml --markdown gate.md --report gate.html --force || code=$?
       if [ "$code" = 3 ] && [ "$GATE_FAIL_ON_INCONCLUSIVE" = true ]; then code=1; fi
       if [ "$code" != 0 ]; then exit "$code"; fi
-  # 3 means that the gate could not tell. GitLab then shows a warning.
+  # Exit code 3 means inconclusive, which GitLab then shows as a warning.
   allow_failure:
     exit_codes: 3
   artifacts:

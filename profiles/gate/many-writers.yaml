@@ -1,17 +1,17 @@
 # yaml-language-server: $schema=../profile.schema.json
 schemaVersion: 1
 name: many-writers
-description: writes at the highest rate
+description: max write throughput
 
 phases:
-  - { name: load, kind: hold, duration: 1s } # the longest, because CPU time per write has the smallest effect
+  - { name: load, kind: hold, duration: 1s } # longer than other scenarios, because CPU time per write has a tight threshold
 
 objects:
-  lease: { resource: leases, count: 100, size: 256B } # assumed: small, so that the disk is not the limit
+  lease: { resource: leases, count: 100, size: 256B } # assumed: small, so that the disk is not the bottleneck
 
 sources:
   - name: clients
     model: mixed
     object: lease
-    reads: 0 # only writes
-    arrivals: { kind: closed, clients: 100 } # a member that waits for requests uses CPU time for waiting, too
+    reads: 0 # writes only
+    arrivals: { kind: closed, clients: 100 } # saturates the member, because idle waiting also uses CPU time

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../profile.schema.json
 schemaVersion: 1
 name: one-writer
-description: writes of one client
+description: single-client writes
 
 phases:
   - { name: load, kind: hold, duration: 700ms } # assumed: hundreds of writes on a fast disk
@@ -13,4 +13,4 @@ sources:
   - name: client
     model: apply
     object: pod
-    arrivals: { kind: closed, clients: 1 } # no two writes share a sync, so counts per write do not depend on the disk
+    arrivals: { kind: closed, clients: 1 } # writes never share an fsync, so per-write counts do not depend on the disk

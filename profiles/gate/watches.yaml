@@ -1,18 +1,18 @@
 # yaml-language-server: $schema=../profile.schema.json
 schemaVersion: 1
 name: watches
-description: writes, deletes, watch delivery, leases and their renewal
+description: writes, deletes, watch delivery, lease grants and renewals
 
 phases:
-  - { name: load, kind: hold, duration: 500ms } # assumed: enough for a median of each request
+  - { name: load, kind: hold, duration: 500ms } # assumed: enough samples for a median per request type
 
 objects:
   pod: { resource: pods, namespaces: 10, count: 100, preload: 100, size: 2300B } # assumed: a small pod
-  job: { resource: jobs, namespaces: 10, count: 50, preload: 50, size: 2415B } # the size of ci-200-jobs
-  event: { resource: events, namespaces: 10, size: 547B } # recorded median of kube-apiserver 1.34.4
-  lock: { resource: locks, size: 62B } # as a masterlease
+  job: { resource: jobs, namespaces: 10, count: 50, preload: 50, size: 2415B } # same size as in ci-200-jobs
+  event: { resource: events, namespaces: 10, size: 547B } # median recorded from kube-apiserver 1.34.4
+  lock: { resource: locks, size: 62B } # size of a masterlease
 
-# The rates have no common divisor, so that the requests seldom meet.
+# The rates have no common divisor, so that requests rarely coincide.
 sources:
   - { name: updates, model: update, object: pod, arrivals: { kind: constant, rate: 151/s } } # assumed
   - { name: deletes, model: replace, object: job, arrivals: { kind: constant, rate: 53/s } } # assumed
@@ -24,11 +24,11 @@ sources:
   - name: locks
     model: lease
     object: lock
-    ttl: 15s # as a masterlease
+    ttl: 15s # TTL of a masterlease
     keepAlives: 5 # assumed
-    keepAliveEvery: 0ms # within one turn
+    keepAliveEvery: 0ms # no delay, so that all renewals fit into one 100 ms turn
     arrivals: { kind: constant, rate: 47/s } # assumed
 
 watches:
   - { name: caches, object: pod, count: 10, progressEvery: 100ms } # assumed: enough that delivery costs more than the write
-  - { name: single, object: pod, count: 100, scope: one, cached: false } # one for each pod
+  - { name: single, object: pod, count: 100, scope: one, cached: false } # one per pod

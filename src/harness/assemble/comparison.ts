@@ -47,7 +47,8 @@ function responseOf(runs: readonly Run[]): Latency {
 }
 
 function judgedChange(reason: AnyReason): Pick<Reason, 'change'> {
-  if (reason.id === 'ratio') return { change: { name: reason.metric.name, ratio: reason.ratio } };
-  if (reason.id !== 'spread' || reason.doubt !== undefined) return {};
-  return { change: { name: reason.metric.name, ratio: reason.measured / median(reason.metric.earlier) } };
+  if (reason.id !== 'ratio' && reason.id !== 'spread') return {};
+  const name = reason.metric.jsonName ?? reason.metric.name;
+  if (reason.id === 'ratio') return { change: { name, ratio: reason.ratio } };
+  return reason.doubt === undefined ? { change: { name, ratio: reason.measured / median(reason.metric.earlier) } } : {};
 }

@@ -2,7 +2,7 @@
 import type { Decision } from '../judge/gate/decide.ts';
 import { metricOf } from '../judge/gate/metrics.ts';
 import type { GateDocument, MetricResult } from '../results/gate.ts';
-import { diskClause, metricText, wordedFault } from '../wording/gate.ts';
+import { diskText, metricText, wordedFault } from '../wording/gate.ts';
 
 type WordedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
 
@@ -22,6 +22,6 @@ export function wordedDecision({ verdict, results, faults, disk }: Decision, pai
     verdict,
     results: [...problems, ...stored],
     notes,
-    disk: { verdict: disk.verdict, ...moved, text: `${diskClause(disk)}.` },
+    disk: { verdict: disk.verdict, ...moved, text: diskText(disk) },
   };
 }

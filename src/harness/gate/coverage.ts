@@ -47,9 +47,9 @@ export function coverageNotes(
   const missing = [...plan.leftOut, ...textsWith(undefined)];
   if (covered.length === 0) return [];
   return [
-    `Covered: ${covered.join('; ')}. The database ${databaseText(plan)}.`,
+    `Covered: ${covered.join('; ')}. ${databaseText(plan)}`,
     ...(missing.length === 0 ? [] : [`Not covered: ${missing.join('; ')}.`]),
-    ...(warnOnly.length === 0 ? [] : [`Measured, but can only warn: ${warnOnly.join('; ')}.`]),
+    ...(warnOnly.length === 0 ? [] : [`Warn-only: ${warnOnly.join('; ')}.`]),
   ];
 }
 
@@ -66,6 +66,8 @@ function stageSubjects({ stage }: GatePlan, measured: readonly Pick<MetricResult
 
 function databaseText({ databaseBytes, backup }: GatePlan): string {
   const size = formatBytes(databaseBytes);
-  if (backup !== undefined) return `was a copy of the backup of ${size}`;
-  return databaseBytes === 0 ? 'was not filled' : `was filled with ${size} of objects and history`;
+  if (backup !== undefined) return `The database was restored from a backup (${size}).`;
+  return databaseBytes === 0
+    ? 'The database was not prefilled.'
+    : `The database was prefilled with ${size} of objects and history.`;
 }

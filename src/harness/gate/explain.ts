@@ -90,20 +90,20 @@ async function explained(metric: MetricName, options: ExplainOptions, find: () =
     };
   } catch (error) {
     const cause: unknown = error instanceof AggregateError ? error.errors[0] : error;
-    const ended = `it was interrupted, or took over ${mostExplainS(metric, options.plan)} s`;
+    const ended = `profiling was interrupted or timed out after ${mostExplainS(metric, options.plan)} s`;
     return { explanation: { metric, skipped: options.signal.aborted ? ended : errorMessage(cause) } };
   }
 }
 
 function obstacleOf(side: Side, { plan, isExplainAsked, ...sides }: ExplainOptions): string | undefined {
   const spec: TargetSpec = sides[side];
-  if (plan.backup !== undefined) return 'the profiler stays off on members that hold your backup';
+  if (plan.backup !== undefined) return 'profiling is disabled on members that hold data from your backup';
   if (spec.kind === 'bundled') return `the ${side} is the bundled server, which has no profiler`;
   if (spec.kind === 'endpoints')
     return isExplainAsked ? undefined : 'a running cluster is profiled only with --explain';
   // The profiler answers wherever clients are served.
   const listens = spec.flags?.some((flag) => /^--?(listen-client|config-file)/.test(flag));
-  return listens ? `the ${side} has client URLs of its own, and the profiler must listen only on loopback` : undefined;
+  return listens ? `the ${side} may use custom client URLs, and the profiler must only listen on loopback` : undefined;
 }
 
 interface Recorded extends Pick<Found, 'recorded'> {
@@ -129,7 +129,7 @@ async function record(
       };
     };
   });
-  if (SIDES.some((side) => slices[side].total.completed === 0)) throw new OperationError('no request was answered');
+  if (SIDES.some((side) => slices[side].total.completed === 0)) throw new OperationError('no requests completed');
   return { recorded, slices };
 }
 

@@ -44,7 +44,7 @@ export function assertMeasurable(rules: readonly Rule[], sides: readonly TargetS
   if (!rules.some(({ metric }) => metric === 'failoverMs')) return;
   if (sides.every((spec) => spec.kind !== 'endpoints' && spec.members >= FAILOVER_MEMBERS)) return;
   throw new UsageError(
-    'failoverMs needs members=3 on both sides: it kills leaders, which is not done to running clusters',
+    'failoverMs kills the leader, so the gate must start both clusters itself: use members=3 on both sides, and no host:port',
   );
 }
 
@@ -92,8 +92,8 @@ class Gate {
     const { roundMeter } = this;
     const { plan, progress, isExhaustive } = this.options;
     const stageS = roundMeter?.stage.budgetS ?? 0;
-    const pairs = { phase: 'measuring both sides in pairs', aboutS: plan.budgetS - stageS, mayEndEarly: true };
-    const rounds = { phase: 'measuring clusters of three members', aboutS: stageS };
+    const pairs = { phase: 'running paired measurements', aboutS: plan.budgetS - stageS, mayEndEarly: true };
+    const rounds = { phase: 'measuring 3-member clusters', aboutS: stageS };
     progress.plan([...(plan.scenarios.length > 0 ? [pairs] : []), ...(roundMeter ? [rounds] : [])]);
     if (plan.scenarios.length > 0) {
       progress.begin(pairs);
@@ -138,7 +138,7 @@ class Gate {
     const metric = failedMetrics(results).find((one) => !UNPROFILED.includes(one.metric))?.metric;
     if (metric === undefined) return undefined;
     const totalS = mostExplainS(metric, options.plan);
-    const step = { phase: 'profiling what failed', aboutS: totalS, mayEndEarly: true };
+    const step = { phase: 'profiling the regression', aboutS: totalS, mayEndEarly: true };
     options.progress.plan([step]);
     options.progress.begin(step);
     options.progress.update({ phase: step.phase, elapsedS: 0, totalS });
@@ -159,7 +159,7 @@ class Gate {
     const planned = meter.stage.rounds;
     for (let number = 1; ; number++) {
       const beforeS = this.elapsedS();
-      const tell = (): void => this.tell(`three members, round ${number} of ${Math.max(number, planned)}`);
+      const tell = (): void => this.tell(`3-member clusters, round ${number} of ${Math.max(number, planned)}`);
       tell();
       const round = await this.served(() => meter.measure(number, tell), budgetS);
       if (round === undefined) return;
@@ -174,7 +174,7 @@ class Gate {
   /** False if a side did not serve the load. */
   private measurePairs(budgetS: number): Promise<boolean> {
     const { plan, isExhaustive } = this.options;
-    const setup = plan.backup ? 'restoring and ' : plan.databaseBytes > 0 ? 'filling and ' : '';
+    const setup = plan.backup ? 'restoring the backup, ' : plan.databaseBytes > 0 ? 'prefilling, ' : '';
     const schedule: Schedule = {
       scenarios: plan.scenarios,
       budgetS,
@@ -228,7 +228,9 @@ class Gate {
           faults.some((one) => one.side === side && one.kind === 'unserved'),
         );
         if (haveBothFailed && this.elapsedS() >= untilS) {
-          warnings.push('This machine may be too busy: both sides have failed.');
+          warnings.push(
+            'Both the baseline and the candidate failed to serve the workload. The host may be overloaded.',
+          );
           return undefined;
         }
       }

@@ -17,11 +17,11 @@ export function stacksOf(file: Uint8Array, measured: string, counted = measured)
   const [costAt, samplesAt] = [measured, counted].map((name) =>
     sampleType.findIndex(({ type }) => textOf(type) === name),
   );
-  if (costAt === -1 || samplesAt === -1) throw notAProfile(`has no "${measured}"`);
+  if (costAt === -1 || samplesAt === -1) throw notAProfile(`the /debug/pprof response has no "${measured}" samples`);
   let frames = 0;
   const functionsAt = (id: number | bigint): string[] => {
     const found = inlined.get(id);
-    if (found === undefined) throw notAProfile('is cut off');
+    if (found === undefined) throw notAProfile('the /debug/pprof response is truncated');
     // A small file can name one long location again and again.
     if ((frames += found.length) > INPUT_LIMITS.goProfile.most) throw tooLarge();
     return found;
@@ -39,17 +39,19 @@ function decode(file: Uint8Array): Profile {
   try {
     return Profile.decode(gunzipSync(file, { maxOutputLength: INPUT_LIMITS.goProfile.most }));
   } catch (error) {
-    throw errorCode(error) === 'ERR_BUFFER_TOO_LARGE' ? tooLarge() : notAProfile('is no profile');
+    throw errorCode(error) === 'ERR_BUFFER_TOO_LARGE'
+      ? tooLarge()
+      : notAProfile('the /debug/pprof response is not a Go profile');
   }
 }
 
-function notAProfile(why: string): OperationError {
-  return new OperationError(`the answer of /debug/pprof ${why}: name the member itself, not a proxy`);
+function notAProfile(problem: string): OperationError {
+  return new OperationError(`${problem}: connect to the member directly, not through a proxy`);
 }
 
 function tooLarge(): OperationError {
   const limit = limitText(INPUT_LIMITS.goProfile);
-  return new OperationError(`the answer of /debug/pprof is over the limit of ${limit}: open it with go tool pprof`);
+  return new OperationError(`the /debug/pprof response exceeds the limit of ${limit}: open it with go tool pprof`);
 }
 
 /** A file for `go tool pprof` of stacks whose costs are nanoseconds. */

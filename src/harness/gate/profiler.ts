@@ -36,9 +36,12 @@ const BLOCKING = /^(time\.Sleep$|syscall\.)/;
 async function get(path: string, { url, tls, signal }: Profiled, seconds = 0): Promise<Uint8Array> {
   const timeoutMs = TIMEOUT_MS + 1_000 * seconds;
   const { status, body } = await httpGetBytes(`${url}/debug/pprof/${path}`, timeoutMs, tls, { signal });
-  if (status === 404) throw new OperationError(`${new URL(url).host} has no profiler: start it with ${PROFILER_FLAG}`);
+  if (status === 404)
+    throw new OperationError(`${new URL(url).host} does not serve /debug/pprof: start it with ${PROFILER_FLAG}`);
   if (status !== 200)
-    throw new OperationError(`${url}/debug/pprof/${path} answered ${status}: try again while nobody else profiles it`);
+    throw new OperationError(
+      `${url}/debug/pprof/${path} returned HTTP ${status}: retry when no other profile is running`,
+    );
   return body;
 }
 
@@ -72,7 +75,7 @@ export interface Heap {
 export async function collectedHeap(member: Profiled): Promise<Heap> {
   const file = await heapProfile(member);
   const [, bytes] = /^# HeapAlloc = (\d+)$/m.exec(Buffer.from(await get('heap?gc=1&debug=1', member)).toString()) ?? [];
-  if (bytes === undefined) throw new OperationError(`${member.url}/debug/pprof/heap has no size of the heap`);
+  if (bytes === undefined) throw new OperationError(`${member.url}/debug/pprof/heap did not report HeapAlloc`);
   return { bytes: Number(bytes), file };
 }
 

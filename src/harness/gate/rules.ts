@@ -13,13 +13,13 @@ import {
 } from '../judge/gate/metrics.ts';
 import { dryRun, PercentSchema, type Profile } from '../workload/index.ts';
 
-const ShareSchema = PercentSchema.refine((share) => share > 0, 'a share must be above 0%');
+const ShareSchema = PercentSchema.refine((share) => share > 0, 'must be above 0%');
 
-const METRIC_HINT = `use one of ${METRIC_NAMES.join(', ')}, or a metric of a profile, such as NAME.cpuMsPerRequest`;
+const METRIC_HINT = `use one of ${METRIC_NAMES.join(', ')}, or a profile metric such as NAME.cpuMsPerRequest`;
 const MetricSchema = z.string().refine((key) => knownMetric(key) !== undefined, METRIC_HINT);
 
 const RulesSchema = z.strictObject({
-  schemaVersion: z.literal(1, 'write 1, without quotes'),
+  schemaVersion: z.literal(1, 'must be 1, without quotes'),
   metrics: z.record(
     MetricSchema,
     z
@@ -33,13 +33,13 @@ const RulesSchema = z.strictObject({
       })
       .refine(({ smallestEffect = 0, margin = Infinity }) => margin >= smallestEffect, {
         path: ['margin'],
-        error: 'it is below smallestEffect: write the wider limit here, as in { smallestEffect: 2%, margin: 10% }',
+        error: 'must not be less than smallestEffect, for example { smallestEffect: 2%, margin: 10% }',
       }),
   ),
 });
 
 const AcceptedSchema = z.strictObject({
-  schemaVersion: z.literal(1, 'write 1, without quotes'),
+  schemaVersion: z.literal(1, 'must be 1, without quotes'),
   accepted: z.array(
     z.strictObject({
       metric: MetricSchema,
@@ -49,10 +49,10 @@ const AcceptedSchema = z.strictObject({
       /** The commit that made it worse, if it was one. */
       commit: z
         .string()
-        .regex(/^[0-9a-f]{7,64}$/, 'write a commit as 7 to 64 hexadecimal digits, in quotes')
+        .regex(/^[0-9a-f]{7,64}$/, 'must be a quoted commit hash of 7 to 64 hex digits')
         .optional(),
       /** The last day on which it is accepted. */
-      until: z.iso.date('write a day such as 2027-03-31'),
+      until: z.iso.date('must be a date such as 2027-03-31'),
     }),
   ),
 });
@@ -81,16 +81,16 @@ export function assertRulesApply(data: unknown, file: string, profiles: readonly
   for (const key of Object.keys(parse(RulesSchema, data, file).metrics)) {
     if (!key.includes('.') || profiles.length === 0) continue;
     const refuse = (what: string, known: readonly string[]): never => {
-      throw new MistakeError(['metrics', key], `${file}: "${key}" names no ${what}: use one of ${known.join(', ')}`);
+      throw new MistakeError(['metrics', key], `${file}: unknown ${what} in "${key}": use one of ${known.join(', ')}`);
     };
     const profile =
       profiles.find(({ name }) => key.startsWith(`${name}.`)) ??
       refuse(
-        'profile of this gate',
+        'profile',
         profiles.map(({ name }) => name),
       );
     const known = dryRun({ profile, seed: 1 }).classes.map((kind) => `${profile.name}.${kind}.p50Ms`);
-    if (key.endsWith('.p50Ms') && !known.includes(key)) refuse('request of the profile', known);
+    if (key.endsWith('.p50Ms') && !known.includes(key)) refuse('request type', known);
   }
 }
 
@@ -114,14 +114,16 @@ export function acceptRegressions(rules: readonly Rule[], data: unknown, file: s
       return { ...rule, smallestEffect: upTo, margin: Math.max(rule.margin, upTo), acceptedUntil: until };
     }),
     notes: accepted.map(({ metric, upTo, reason, commit, until }) => {
-      const state = today <= until ? `may be worse by ${formatShare(upTo)}` : 'was accepted only';
-      return `${metric} ${state} until ${until}: ${reason}${commit === undefined ? '' : ` (${commit.slice(0, 12)})`}`;
+      const source = commit === undefined ? '' : ` (${commit.slice(0, 12)})`;
+      return today <= until
+        ? `A regression of up to ${formatShare(upTo)} in ${metric} is accepted until ${until}: ${reason}${source}`
+        : `The accepted regression in ${metric} expired after ${until}: ${reason}${source}`;
     }),
   };
 }
 
 function parse<Schema extends z.ZodType>(schema: Schema, data: unknown, file: string): z.infer<Schema> {
-  if (data === null) throw new UsageError(`${file} is empty: begin it with schemaVersion: 1`);
+  if (data === null) throw new UsageError(`${file} is empty: start the file with schemaVersion: 1`);
   const parsed = schema.safeParse(data, { error: mistakeText });
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0]!;

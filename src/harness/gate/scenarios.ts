@@ -115,24 +115,25 @@ export function planGate(wishes: Wishes, sides: readonly TargetSpec[]): GatePlan
 }
 
 function stageObstacle({ profile, budgetS = Infinity }: Wishes, sides: readonly TargetSpec[]): string | undefined {
-  if (sides.some(({ kind }) => kind === 'endpoints')) return 'it starts its own members, so no side may be host:port';
+  if (sides.some(({ kind }) => kind === 'endpoints'))
+    return 'the gate must start its own members, so neither side can be host:port';
   const flag = sides.flatMap((side) => ('flags' in side && side.flags) || []).find((one) => OF_ONE_MEMBER.test(one));
   if (flag !== undefined) return `three members cannot share ${flag.split('=')[0]}`;
   if (profile.includes(STAGE)) return undefined;
   if (profile.length > 0) return `add --profile ${STAGE}`;
-  return budgetS < DEFAULT_BUDGET_S ? `it needs --time-budget ${DEFAULT_BUDGET_S / 60}m` : undefined;
+  return budgetS < DEFAULT_BUDGET_S ? `needs --time-budget ${DEFAULT_BUDGET_S / 60}m or more` : undefined;
 }
 
 function planPairs(wishes: Wishes, hasRunningSide: boolean): Omit<GatePlan, 'budgetS' | 'stage'> {
   const mayFill = !hasRunningSide || wishes.allowFill;
   const { databaseBytes = mayFill ? DEFAULT_DATABASE_BYTES : 0 } = wishes;
   const obstacleOf = ({ name, profile }: Scenario): string | undefined => {
-    if (name === LAGGING && hasRunningSide) return 'they would stall the writes to a running cluster';
+    if (name === LAGGING && hasRunningSide) return 'slow watchers would stall writes on a running cluster';
     if (hasLargePreload(profile) && !mayFill) return 'a running cluster needs --allow-fill';
     if (!compacts(profile)) return undefined;
     if (hasRunningSide && !(mayFill && wishes.allowCompaction))
       return 'a running cluster needs --allow-fill and --allow-compaction';
-    return databaseBytes === 0 ? 'it needs a --database-size above 0' : undefined;
+    return databaseBytes === 0 ? 'compaction needs a --database-size above 0' : undefined;
   };
   const scenarios: Scenario[] = [];
   const leftOut: string[] = [];
@@ -170,7 +171,7 @@ function withDuet(scenarios: readonly Scenario[], launcher: Scenario['launcher']
   const writers = scenarios.find(({ name, isOnEmpty }) => name === WRITERS && isOnEmpty);
   if (writers === undefined || launcher === undefined) return scenarios;
   const inTurns = scenarios.map((one) => (one === writers ? { ...one, figuresOf: writeRate } : one));
-  const subject = 'the cost of a write, with both sides on one CPU';
+  const subject = 'cost per write, with both sides pinned to one CPU';
   // As long as the turns of both sides together.
   const phases = writers.profile.phases.map((phase) => ({ ...phase, duration: phase.duration / LOADED_SHARE }));
   const profile = { ...writers.profile, phases };
@@ -212,16 +213,16 @@ function scenariosOf({ profile: names, loads }: Wishes): Map<string, Scenario> {
     const action = profile.actions.find((each) => each.do !== 'compact');
     if (action !== undefined) {
       throw new UsageError(
-        `--profile ${name}: a gate cannot run the action "${action.do}": remove it, or use run and compare`,
+        `--profile ${name}: the gate cannot run the action "${action.do}": remove it, or use etcdmark run and etcdmark compare`,
       );
     }
     if (scenarios.has(name)) {
-      throw new UsageError(`--profile ${name}: two profiles have the name "${profile.name}": change one`);
+      throw new UsageError(`--profile ${name}: two profiles are named "${profile.name}": rename one`);
     }
     if (compacts(profile) || profile.sources.some(({ model }) => model === 'compact')) wanted.add(COMPACTION);
     // Without a limit on the rate, the faster side does more, and needs more memory from then on.
     isSameWork &&= profile.sources.every(({ arrivals }) => arrivals.kind !== 'closed' || arrivals.rate !== undefined);
-    const subject = `the profile ${profile.name}`;
+    const subject = `workload ${profile.name}`;
     scenarios.set(name, {
       name: typed[i] ?? name,
       subject,

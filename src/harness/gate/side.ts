@@ -27,14 +27,16 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
     throw new UsageError(`${flag}: put environment variables after the program, as in 'etcd GOMAXPROCS=2'`);
   }
   if (/^v?\d+(\.\d+)?$/.test(what)) {
-    throw new UsageError(`${flag}: '${what}' is not a complete version: write all three numbers, such as 3.6.16`);
+    throw new UsageError(`${flag}: '${what}' is not a full version: include the patch number, such as 3.6.16`);
   }
   if (ENDPOINTS.test(what)) {
     const settings = { ...settingsFromEnvironment(env), ...accessOf(words, flag, env), endpoints: what.split(',') };
     return { kind: 'endpoints', connection: controlOptions(settings) };
   }
   if (/(^|\s)(--)?(user|password)[=\s]/.test(text)) {
-    throw new UsageError(`${flag}: a user is for a running cluster: start with its host:port, or write auth=simple`);
+    throw new UsageError(
+      `${flag}: user and password only apply to a running cluster: start with its host:port, or use auth=simple`,
+    );
   }
   const others = words.filter((word) => word !== 'tls' && word !== '--tls');
   const flags = others.filter((word) => word.startsWith('-'));
@@ -48,7 +50,7 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
   );
   const dataRoot = settings.get('data-root');
   if (dataRoot !== undefined && statSync(dataRoot, { throwIfNoEntry: false })?.isDirectory() !== true) {
-    throw new UsageError(`${flag}: data-root=${dataRoot} is not an existing folder`);
+    throw new UsageError(`${flag}: data-root=${dataRoot} is not an existing directory`);
   }
   const shared = {
     members: membersOf(settings.get('members'), flag),
@@ -60,7 +62,8 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
   };
   const diskModel = settings.get('disk-model');
   if (what === 'bundled') return { kind: 'bundled', ...shared, ...(diskModel === undefined ? {} : { diskModel }) };
-  if (diskModel !== undefined) throw new UsageError(`${flag}: disk-model needs 'bundled' instead of '${what}'`);
+  if (diskModel !== undefined)
+    throw new UsageError(`${flag}: disk-model only works with the bundled server: replace '${what}' with 'bundled'`);
   return { kind: 'etcd', binary: what, ...shared };
 }
 
@@ -92,7 +95,7 @@ function accessOf(words: readonly string[], flag: string, env: Variables): Conne
       [];
     if (name === undefined) {
       throw new UsageError(
-        `${flag}: word ${i + 2} has no effect on endpoints: use cacert=FILE, cert=FILE, key=FILE, user=NAME or password-env=VARIABLE`,
+        `${flag}: argument ${i + 2} is not supported for a running cluster: use cacert=FILE, cert=FILE, key=FILE, user=NAME or password-env=VARIABLE`,
       );
     }
     typed.set(name, value);
@@ -104,7 +107,7 @@ function accessOf(words: readonly string[], flag: string, env: Variables): Conne
   if (variable !== undefined && user === undefined) throw new UsageError(`${flag}: password-env needs user=NAME`);
   if (user?.includes(':') === false && password === undefined) {
     throw new UsageError(
-      `${flag}: the user has no password: put it in a variable, and name that with password-env=VARIABLE`,
+      `${flag}: no password for the user: set it in an environment variable and add password-env=VARIABLE`,
     );
   }
   return {
@@ -122,7 +125,7 @@ function settingsOf(words: readonly string[], flag: string): Map<Setting, string
     const name = SETTINGS.find((each) => word.startsWith(`${each}=`));
     if (name === undefined) {
       throw new UsageError(
-        `${flag}: unknown word '${word}': use flags of etcd, VARIABLE=value, members=3, tls, auth=jwt, data-root=FOLDER or disk-model=gp3`,
+        `${flag}: unknown setting '${word}': use etcd flags, VARIABLE=value, members=3, tls, auth=jwt, data-root=DIRECTORY or disk-model=gp3`,
       );
     }
     settings.set(name, word.slice(name.length + 1));
@@ -132,7 +135,7 @@ function settingsOf(words: readonly string[], flag: string): Map<Setting, string
 
 function tokenKindOf(text: string, flag: string): TokenKind {
   const kind = TOKEN_KINDS.find((each) => each === text.toLowerCase());
-  if (kind === undefined) throw new UsageError(`${flag}: auth takes a kind of token: write auth=simple or auth=jwt`);
+  if (kind === undefined) throw new UsageError(`${flag}: unknown auth token type: use auth=simple or auth=jwt`);
   return kind;
 }
 

@@ -38,7 +38,8 @@ export async function isHistory(path: string): Promise<boolean> {
 
 /** Throws UsageError if there is something in it, but no run or gate. */
 export async function readHistory(path: string): Promise<StoredHistory> {
-  if (!existsSync(path)) throw new UsageError(`${path} does not exist: name the folder that run --output writes to`);
+  if (!existsSync(path))
+    throw new UsageError(`${path} does not exist: pass the directory that etcdmark run --output writes to`);
   const parts: { name: string; read: (name: string) => Result | Promise<Result> }[] = isFolder(path)
     ? (await resultsIn(path)).map((name) => ({ name, read: readResult }))
     : (await readResultText(path))
@@ -55,7 +56,7 @@ export async function readHistory(path: string): Promise<StoredHistory> {
       // The seconds are most of a run, and those of a year of nights would not fit into memory.
       const dated =
         result.kind === 'gate' ? [result] : runsIn(result).map((run) => ({ ...run, series: [], samples: [] }));
-      if (dated.length === 0) problems.push(`${name} is neither a run nor a gate`);
+      if (dated.length === 0) problems.push(`${name} is not a run or gate result`);
       for (const one of dated) results.set(`${one.startedAt} ${one.kind === 'run' ? one.id : one.command}`, one);
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof OperationError)) throw error;

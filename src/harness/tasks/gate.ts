@@ -43,7 +43,7 @@ import { assertStartable, forStartedMembers, withSnapshot, type WithBackup } fro
 import { MEMBER_OPTIONS, memberSpec } from './target-options.ts';
 import { profilesOf, statedCluster, withDefaults, without } from './your-cluster.ts';
 
-const EXPLAIN = toggle('--explain', 'After a fail, profile a running cluster too; --no-explain profiles no side');
+const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
 /** Undefined unless it is given. */
 const EXPLAIN_OPTION: Option<boolean | undefined> = {
   ...EXPLAIN,
@@ -54,11 +54,11 @@ export const GATE_OPTIONS = {
   baseline: option(
     '--baseline',
     text('SIDE'),
-    "What is known to be good: an etcd binary, a version such as 3.6.16, 'bundled' or host:port, then flags and VARIABLE=value",
+    "Known-good etcd: a binary, a version such as 3.6.16, 'bundled' or host:port, followed by any flags and VARIABLE=value",
   ),
-  candidate: option('--candidate', text('SIDE'), 'What must not be worse, written in the same way'),
+  candidate: option('--candidate', text('SIDE'), 'The etcd under test, in the same format as --baseline'),
   ...withDefaults({
-    profile: 'the scenarios of the gate',
+    profile: 'the built-in gate scenarios',
     databaseBytes: `${formatBytes(DEFAULT_DATABASE_BYTES)}; 0 for none`,
   }),
   ...MEMBER_OPTIONS,
@@ -66,22 +66,22 @@ export const GATE_OPTIONS = {
   budgetS: option(
     '--time-budget',
     measuredSeconds,
-    `Longest time to measure; the gate ends earlier if it is decided (default: ${DEFAULT_BUDGET_S / 60}m, and less with --profile)`,
+    `Maximum measurement time; the gate stops early once it has a verdict (default: ${DEFAULT_BUDGET_S / 60}m, less with --profile)`,
   ),
   rules: option(
     '--rules',
     text('FILE'),
-    `YAML file with the metrics, their limits and actions, or '${UPGRADE_PRESET}' to compare releases`,
+    `YAML file with per-metric thresholds and actions, or '${UPGRADE_PRESET}' to compare releases`,
   ),
-  accepted: option('--accepted', text('FILE'), 'YAML file with regressions that are accepted until a day'),
+  accepted: option('--accepted', text('FILE'), 'YAML file with accepted regressions and their expiry dates'),
   releases: RELEASES_OPTION,
   explain: EXPLAIN_OPTION,
-  output: option('--output', text('DIRECTORY'), 'Directory for the profiles of a failed gate', 'reports/runs'),
+  output: option('--output', text('DIRECTORY'), 'Directory for the pprof files of a failed gate', 'reports/runs'),
   label: LABEL_OPTION,
-  seed: option('--seed', seed, 'Decides which side has the first turn', '1'),
+  seed: option('--seed', seed, 'Seed for the random order of baseline and candidate', '1'),
   allowKubernetes: toggle('--allow-kubernetes', 'Allow load on endpoints that hold Kubernetes data'),
-  allowFill: toggle('--allow-fill', 'Allow filling a running cluster; its database file stays larger'),
-  allowCompaction: toggle('--allow-compaction', 'Allow compacting the whole history of a running cluster'),
+  allowFill: toggle('--allow-fill', 'Allow prefilling a running cluster; its database file does not shrink afterward'),
+  allowCompaction: toggle('--allow-compaction', 'Allow compacting the entire history of a running cluster'),
   liveEtcdAtRisk: LIVE_ETCD_OPTION,
 };
 
@@ -90,12 +90,14 @@ type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & { readonly output:
 
 export async function gateTask(given: GateArgs, context: TaskContext): Promise<GateDocument> {
   const { baseline, candidate } = given;
-  if (baseline === undefined) throw new UsageError('--baseline is missing: name what is known to be good');
-  if (candidate === undefined) throw new UsageError('--candidate is missing: name what must not be worse');
+  if (baseline === undefined)
+    throw new UsageError('--baseline is missing: specify the known-good etcd, such as --baseline 3.6.16');
+  if (candidate === undefined)
+    throw new UsageError('--candidate is missing: specify the etcd under test, such as --candidate ./bin/etcd');
   const stored = [baseline, candidate].find((side) => /^\S+\.json$/.test(side) || existsSync(join(side, 'run.json')));
   if (stored !== undefined) {
     throw new OperationError(
-      `${stored} is a stored result, but a gate starts both sides: use etcdmark compare BASELINE CANDIDATE`,
+      `${stored} is a stored result, but the gate runs its own measurements: use etcdmark compare BASELINE CANDIDATE`,
     );
   }
   const typed = [
@@ -104,7 +106,9 @@ export async function gateTask(given: GateArgs, context: TaskContext): Promise<G
   ] as const;
   const started = typed.filter((side) => side.kind !== 'endpoints');
   if (given.snapshot !== undefined && started.some(({ auth }) => auth !== undefined)) {
-    throw new UsageError('a backup brings its own users: remove auth= from the sides, or remove --snapshot');
+    throw new UsageError(
+      'auth= cannot be combined with --snapshot, because a backup has its own users: remove one of them',
+    );
   }
   // A started side can have TLS like a running one, but not its data or its network.
   const unusable = [
@@ -112,14 +116,14 @@ export async function gateTask(given: GateArgs, context: TaskContext): Promise<G
     ...(started.length === 0 ? (['tls'] as const) : []),
   ];
   const refusal = (flag: string): string =>
-    `${flag} is for sides that the gate starts: remove it, or name an etcd instead of host:port`;
-  const unfilled = (): string => '--database-size fills a running cluster: add --allow-fill';
+    `${flag} only applies to members that the gate starts: remove it, or use an etcd binary instead of host:port`;
+  const unfilled = (): string => '--database-size would prefill a running cluster: add --allow-fill';
   const mayFill = started.length === typed.length || given.allowFill || !given.databaseBytes;
   const described = mayFill ? given : without(given, ['databaseBytes'], context, unfilled);
   const args = forStartedMembers(without(described, unusable, context, refusal), context);
   const completed = (side: TargetSpec): TargetSpec =>
     side.kind === 'endpoints' ? side : { ...side, ...memberSpec(args) };
-  protectLiveEtcd(typed, args, 'add data-root=FOLDER on another disk to the sides');
+  protectLiveEtcd(typed, args, 'add data-root=DIRECTORY on another disk to --baseline and --candidate');
   return withSnapshot({ ...args, baseline, candidate }, started[0]?.dataRoot, context, (checked) =>
     gateOf([completed(typed[0]), completed(typed[1])], checked, context),
   );
@@ -169,7 +173,7 @@ async function gateOf(
     signal,
     progress,
   }).catch((error: unknown) => {
-    throw error instanceof SideFailure ? new OperationError(`the baseline ${faultText(error.fault)}`) : error;
+    throw error instanceof SideFailure ? new OperationError(faultText(error.fault).replace(/^The/, 'the')) : error;
   });
   const worded = wordedDecision(decision, measured.pairs.length);
   const stored = explained && (await storeProfiles(explained, args.output, startedAt));
@@ -201,10 +205,7 @@ async function gateOf(
 function unusedThresholds(loads: readonly Profile[]): string[] {
   return loads
     .filter(({ thresholds }) => thresholds.length > 0)
-    .map(
-      ({ name }) =>
-        `The gate compares the sides, and ignores the thresholds of ${name}. To judge those, use etcdmark run.`,
-    );
+    .map(({ name }) => `The gate ignores the thresholds in ${name}. To check them, use etcdmark run.`);
 }
 
 function contentBytes({ databaseBytes, scenarios }: GatePlan): number {
@@ -233,12 +234,12 @@ function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
     if (neededBytes <= freeBytesOf(folder)) continue;
     throw new OperationError(
       `${folder} has ${formatBytes(freeBytesOf(folder))} free, but the gate needs about ${formatBytes(neededBytes)}: ` +
-        `add data-root=FOLDER to the sides, or ${stageBytes > pairsBytes ? SMALLER_STAGE : smallerPairs(plan)}`,
+        `add data-root=DIRECTORY to --baseline and --candidate, or ${stageBytes > pairsBytes ? SMALLER_STAGE : smallerPairs(plan)}`,
     );
   }
 }
 
-const SMALLER_STAGE = `use a shorter --time-budget, which shortens ${STAGE} or leaves it out`;
+const SMALLER_STAGE = `use a shorter --time-budget, which shortens or skips ${STAGE}`;
 
 function smallerPairs({ backup, databaseBytes }: GatePlan): string {
   if (backup !== undefined) return 'use a smaller backup';

@@ -8,7 +8,7 @@ import { option, text } from './options.ts';
 export const RELEASES_OPTION = option(
   '--releases',
   text('URL'),
-  'Where versions of etcd are downloaded from, such as a mirror',
+  'Base URL for etcd release downloads, such as a mirror',
   RELEASES_URL,
 );
 

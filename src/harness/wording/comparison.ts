@@ -26,71 +26,81 @@ export function runText(run: Run): string {
 /** The conditions whose values cannot be shown as they are. */
 const CONDITIONS: Readonly<Partial<Record<string, (value: never) => string>>> = {
   disk: ({ model, place }: Record<string, string | null>) => `${model ?? 'a disk'} at ${place}`,
-  cluster: (cluster: StatedCluster) => clusterText(cluster) ?? 'the default',
-  'use of TLS': (hasTls: boolean) => (hasTls ? 'TLS' : 'none'),
-  'round trip of the links': (rttMs: number | null) => (rttMs === null ? 'none' : formatMs(rttMs)),
+  cluster: (cluster: StatedCluster) => clusterText(cluster) ?? 'default',
+  TLS: (hasTls: boolean) => (hasTls ? 'on' : 'off'),
+  'peer RTT': (rttMs: number | null) => (rttMs === null ? 'none' : formatMs(rttMs)),
   backup: (one: Snapshot | null) =>
     one ? `${formatBytes(one.sizeBytes)} at revision ${one.revision} (hash ${one.hash})` : 'none',
   'number of requests': formatCount,
   duration: formatSeconds,
 };
 
-const MACHINE_HINT = 'If the machine is the change under test, add --machine-changed.';
+const MACHINE_HINT = 'If the host is the change under test, add --machine-changed.';
 
 export const WORDS: Wording<AnyReason | AnyNote, string> = {
   differs({ condition, values }) {
     const shown = CONDITIONS[condition] ?? ((value: string | number | null): string => String(value ?? 'unknown'));
-    return `The runs differ in the ${condition}: ${(values as never[]).map((value) => shown(value)).join(' and ')}.`;
+    return `The runs differ in ${condition}: ${(values as never[]).map((value) => shown(value)).join(' vs. ')}.`;
   },
-  'wrong-answer': ({ audit }) => `The candidate gave a wrong answer: ${wrongAnswers(audit)[0]}`,
-  'failed-requests'({ measured, usualBefore, mostBefore }) {
-    const before =
-      mostBefore === 0 ? 'none' : `usually ${formatShare(usualBefore)}, at most ${formatShare(mostBefore)}`;
-    return `${formatShare(measured)} of the requests failed in a run of the candidate; of the baseline, ${before}.`;
-  },
-  'lost-measurement': ({ metric }) => `A run of the candidate lacks a measurement that the baseline has: ${metric}.`,
+  'wrong-answer': ({ audit }) => `The candidate failed the consistency check: ${wrongAnswers(audit)[0]}`,
+  'failed-requests': ({ measured, usualBefore, mostBefore }) =>
+    mostBefore === 0
+      ? `The error rate reached ${formatShare(measured)} in a candidate run. The baseline had no errors.`
+      : `The error rate reached ${formatShare(measured)} in a candidate run (baseline: median ${formatShare(usualBefore)}, max ${formatShare(mostBefore)}).`,
+  'lost-measurement': ({ metric }) => `A candidate run is missing ${metric}, which the baseline measured.`,
   'missed-check': ({ verdict, worst: reason, baseline, candidate, wasMs }) =>
-    `${verdict === 'pass' ? 'As in the baseline: ' : ''}${wordedReason(reason, reason.run).text}${wasMs === undefined ? '' : ` The baseline had ${formatMs(wasMs)}.`} Runs that did not pass this check: candidate ${candidate.join(' of ')}, baseline ${baseline.join(' of ')}.`,
+    [
+      ...(verdict === 'pass' ? ['Not counted as a regression:'] : []),
+      wordedReason(reason, reason.run).text,
+      ...(wasMs === undefined ? [] : [`The baseline had ${formatMs(wasMs)}.`]),
+      `Runs that did not pass this check: candidate ${candidate.join(' of ')}, baseline ${baseline.join(' of ')}.`,
+    ].join(' '),
 
   'one-pair': () =>
-    'One pair of runs cannot show whether a difference is noise. Name at least five pairs, or use etcdmark gate.',
-  'saturated-runs': ({ count, runs }) => `${count} of ${runs} runs had the load generator as bottleneck.`,
-  'partial-runs': ({ count, runs }) => `${count} of ${runs} runs were cut short.`,
+    'One pair of runs is not enough to tell a change from noise. Compare at least five pairs, or use etcdmark gate.',
+  'saturated-runs': ({ count, runs }) => `The load generator was the bottleneck in ${count} of ${runs} runs.`,
+  'partial-runs': ({ count, runs }) => `${count} of ${runs} runs did not complete.`,
   'few-pairs': ({ metric, measured, needed }) =>
-    `${metric.name}: measured in ${countOf(measured, 'pair')}; at least ${needed} pairs are needed.`,
-  ratio: (found) => ratioText(found.metric, found, 'inconclusive: measure more pairs'),
+    `${metric.name} was measured in ${countOf(measured, 'pair')}; at least ${needed} pairs are needed.`,
+  ratio: (found) => ratioText(found.metric, found, 'Measure more pairs.'),
   'error-rates': ({ pairs, falseAlarms, missed }) =>
-    `With ${pairs} pairs, the error rate is at most ${formatShare(falseAlarms)} for a false alarm and ${formatShare(missed)} for a false pass in response times and rate.`,
+    `With ${pairs} pairs, the latency and throughput tests have a false alarm rate of at most ${formatShare(falseAlarms)} and a false pass rate of at most ${formatShare(missed)}.`,
 
   'short-history': ({ measured, needed }) =>
-    `The history has ${countOf(measured, 'earlier run')} of this load and machine; at least ${needed} are needed.`,
-  'cut-short': () => 'The newest run was cut short.',
-  overloaded: ({ metric }) => `${metric.name}: the load generator was overloaded in the newest run.`,
-  unmeasured: ({ metric }) => `${metric.name}: not measured in the newest run.`,
-  'few-runs': ({ metric }) => `${metric.name}: usable in only ${countOf(metric.earlier.length, 'earlier run')}.`,
+    `The history has ${countOf(measured, 'earlier run')} with the same workload and host; at least ${needed} are needed.`,
+  'cut-short': () => 'The latest run did not complete.',
+  overloaded: ({ metric }) =>
+    `${metric.name} is inconclusive, because the load generator was overloaded in the latest run.`,
+  unmeasured: ({ metric }) => `${metric.name} was not measured in the latest run.`,
+  'few-runs': ({ metric }) =>
+    `${metric.name} has usable values in only ${countOf(metric.earlier.length, 'earlier run')}.`,
   spread({ verdict, doubt, measured, metric: { name, unit, step, earlier, isCorrected } }) {
-    const meaning = {
-      fail: 'That is worse than their spread explains',
-      pass: `A regression of ${formatShare(step)} is ruled out`,
-      inconclusive: `A regression of ${formatShare(step)} is neither shown nor ruled out`,
-      'machine-speed': 'The speed of the machine can explain that: run it again',
-      hiccup: 'One hiccup can cause that: run it again, or set a limit with --slo',
+    const conclusion = {
+      fail: 'The regression is larger than the run-to-run variation.',
+      pass: `Any regression is under ${formatShare(step)}.`,
+      inconclusive: `A ${formatShare(step)} regression can be neither confirmed nor ruled out.`,
+      'machine-speed': 'A change in host speed could explain this result. Repeat the run.',
+      hiccup: 'A single latency spike could explain this result. Repeat the run, or set an SLO with --slo.',
     }[doubt ?? verdict];
-    const [value, least, most] = [measured, Math.min(...earlier), Math.max(...earlier)].map(FORMATS[unit]);
-    return `${name}: ${value}; ${earlier.length} earlier runs had ${least} to ${most}${isCorrected ? ', corrected for the speed of the machine' : ''}. ${meaning}.`;
+    const [value, min, max] = [measured, Math.min(...earlier), Math.max(...earlier)].map(FORMATS[unit]);
+    const adjusted = isCorrected ? ', adjusted for host speed' : '';
+    return `${name} was ${value} (${earlier.length} earlier runs: ${min} to ${max}${adjusted}). ${conclusion}`;
   },
 
   'machine-hint': () => MACHINE_HINT,
-  'other-machines': () => `Runs of other machines are left out. ${MACHINE_HINT}`,
-  'left-out': ({ count }) => `Left out: ${countOf(count, 'run')} cut short, or with another rate, duration or target.`,
+  'other-machines': () => `Runs from other hosts were excluded. ${MACHINE_HINT}`,
+  'left-out': ({ count }) =>
+    `Excluded ${countOf(count, 'run')} that did not complete or had a different rate, duration or target.`,
   'other-speed': ({ slowdown }) =>
-    `For the candidate, the machine was ${Math.max(slowdown, 1 / slowdown).toFixed(2)} times as ${slowdown > 1 ? 'slow' : 'fast'} in a fixed CPU suite.`,
-  noisy: ({ noise }) => `For the candidate, the machine was noisy: ${noiseText(noise)}.`,
+    slowdown > 1
+      ? `The host was ${slowdown.toFixed(2)}× slower for the candidate, according to a fixed CPU benchmark.`
+      : `The host was ${(1 / slowdown).toFixed(2)}× faster for the candidate, according to a fixed CPU benchmark.`,
+  noisy: ({ noise }) => `The host was noisy during the candidate run: ${noiseText(noise)}.`,
 };
 
-/** A clause. */
+/** The evidence for a noisy host, in lower case to follow a colon. */
 export function noiseText(noise: Noise): string {
   return noise.id === 'drift'
-    ? `the CPU suite took ${formatMs(noise.beforeMs)} before the run, and ${formatMs(noise.afterMs)} after it`
-    : `other work slowed the CPU suite from ${formatMs(noise.busy.p50Ms)} to a mean of ${formatMs(noise.busy.meanMs)}`;
+    ? `the CPU benchmark took ${formatMs(noise.beforeMs)} before the run and ${formatMs(noise.afterMs)} after it`
+    : `CPU contention slowed the CPU benchmark from ${formatMs(noise.busy.p50Ms)} to a mean of ${formatMs(noise.busy.meanMs)}`;
 }

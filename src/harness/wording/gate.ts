@@ -2,11 +2,11 @@
 import { shellWord } from '../../common/base/shell.ts';
 import type { MetricRuling } from '../judge/gate/decide.ts';
 import type { DiskRuling } from '../judge/gate/disk-noise.ts';
-import type { Fault, FaultRuling } from '../judge/gate/faults.ts';
+import type { Fault, FaultRuling, SideFault } from '../judge/gate/faults.ts';
 import type { Metric, Unit } from '../judge/gate/metrics.ts';
 import type { NextStep } from '../judge/gate/next-step.ts';
 import type { PairedMetric } from '../judge/gate/worse.ts';
-import type { MetricResult } from '../results/gate.ts';
+import type { MetricResult, Side } from '../results/gate.ts';
 import {
   countOf,
   formatBytes,
@@ -34,35 +34,47 @@ export function changeText(ratio: number): string {
 
 type Ratio = Pick<MetricResult, 'verdict' | 'ratio' | 'interval' | 'worseIn' | 'worstRatio'>;
 
-/** `undecided`: the words for `inconclusive`. */
-export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, undecided: string): string {
+/** `advice` is a sentence that follows an inconclusive result. */
+export function ratioText(metric: Omit<PairedMetric, 'pairs'>, found: Ratio, advice: string): string {
   const { name, smallestEffect, limitMs } = metric;
-  const worse = `${limitMs === undefined ? '' : `both over ${formatMs(limitMs)} and `}worse by more than ${formatShare(smallestEffect)}`;
   if (found.worseIn !== undefined) {
-    const end = { fail: '', inconclusive: ', which is too few to decide', pass: ', which can be noise' }[found.verdict];
-    return `${name}: up to ${formatNumber(found.worstRatio!)} × worse than the baseline in ${countOf(found.worseIn, 'pair')}${end}.`;
+    const outliers = `${name} was up to ${formatNumber(found.worstRatio!)}× worse than the baseline in ${countOf(found.worseIn, 'pair')}.`;
+    return {
+      fail: outliers,
+      inconclusive: `${outliers} More pairs are needed to confirm a regression.`,
+      pass: `${outliers} This may be noise.`,
+    }[found.verdict];
   }
-  const meaning = { fail: worse, pass: `not ${worse}`, inconclusive: undecided }[found.verdict];
-  return `${name}: ${formatNumber(found.ratio!)} × the baseline (${found.interval!.map(formatNumber).join(' to ')}), ${meaning}.`;
+  const change = `${changeText(found.ratio!)} (${found.interval!.map(changeText).join(' to ')})`;
+  const threshold = formatShare(smallestEffect);
+  if (found.verdict === 'inconclusive') return `${name} is inconclusive: ${change}. ${advice}`;
+  if (limitMs === undefined) {
+    return found.verdict === 'fail'
+      ? `${name} regressed by more than ${threshold}: ${change}.`
+      : `${name} did not regress by more than ${threshold}: ${change}.`;
+  }
+  return found.verdict === 'fail'
+    ? `${name} regressed by more than ${threshold} and exceeds ${formatMs(limitMs)}: ${change}.`
+    : `${name} is under ${formatMs(limitMs)} or did not regress by more than ${threshold}: ${change}.`;
 }
 
 const METRIC: Wording<MetricRuling, string, Metric> = {
   'no-ratio'({ baseline, candidate }, { name, unit }) {
     const shown = (value: number | undefined): string => (value === undefined ? 'not measured' : FORMATS[unit](value));
-    return `${name}: ${shown(baseline)} for the baseline, ${shown(candidate)} for the candidate.`;
+    return `${name}: baseline ${shown(baseline)}, candidate ${shown(candidate)}.`;
   },
-  generator: (_, { name }) => `${name}: the load generator was the bottleneck.`,
+  generator: (_, { name }) => `${name} is inconclusive, because the load generator was the bottleneck.`,
   rounds({ baseline, candidate, worseIn, pairs }, { name, unit }) {
     const format = FORMATS[unit];
-    return `${name}: ${format(baseline!)} for the baseline, ${format(candidate!)} for the candidate, which was over its limit in ${worseIn} of ${countOf(pairs, 'round')}.`;
+    return `${name}: baseline ${format(baseline!)}, candidate ${format(candidate!)}. The candidate exceeded the threshold in ${worseIn} of ${countOf(pairs, 'round')}.`;
   },
   ratio(result, metric) {
     const { pairs, doubt, noise = 0, ruledOut, smallestEffect } = result;
-    const undecided = {
-      noise: `undecided after ${pairs} pairs that vary by ${formatShare(noise)}`,
-      'few-pairs': `too few pairs to decide (${pairs})`,
+    const advice = {
+      noise: `The ratio varied by ${formatShare(noise)} over ${pairs} pairs.`,
+      'few-pairs': `Too few pairs were measured (${pairs}).`,
     }[doubt];
-    return ratioText({ ...metric, smallestEffect: ruledOut ?? smallestEffect! }, result, undecided);
+    return ratioText({ ...metric, smallestEffect: ruledOut ?? smallestEffect! }, result, advice);
   },
 };
 
@@ -70,59 +82,64 @@ export function metricText(ruling: MetricRuling, metric: Metric): string {
   return worded(METRIC, ruling, metric);
 }
 
-export function diskClause(disk: DiskRuling): string {
+export function diskText(disk: DiskRuling): string {
   if (disk.id === 'unprobed') {
-    return 'The disk was not probed, because a side is a running cluster or the sides use different disks';
+    return 'Disk latency was not sampled, because one side is a running cluster or the sides use different disks.';
   }
-  const few = `${countOf(disk.probes, 'disk probe')} ${disk.probes === 1 ? 'is' : 'are'} too few to tell whether the disk was steady`;
-  const finding = { 'few-probes': few, steady: 'The disk was steady', noisy: 'The disk was noisy' }[disk.id];
-  return `${finding}: a sync took ${formatMs(disk.fastMs)} to ${formatMs(disk.slowMs)}`;
+  const range = `${formatMs(disk.fastMs)} to ${formatMs(disk.slowMs)}`;
+  return {
+    'few-probes': `Too few samples (${disk.probes}) to tell whether disk latency was stable: fsync took ${range}.`,
+    steady: `Disk latency was stable: fsync took ${range}.`,
+    noisy: `Disk latency was noisy: fsync took ${range}.`,
+  }[disk.id];
 }
 
-const FAULT: Wording<Fault, string> = {
-  'bad-backup': ({ message }) => `cannot use the backup: ${message}`,
-  'no-start': ({ message }) => `does not start: ${message}`,
-  'no-service': ({ message }) => `does not serve the load: ${message}`,
-  ended: ({ message }) => `ended during the load: ${message}`,
-  'wrong-answer': ({ message }) => `failed the consistency check: ${message}`,
-  'late-watch': ({ message }) => `delayed watch events: ${message}`,
-  'failed-requests': ({ failed, scheduled, errorCodes }) =>
-    `failed ${failed} of ${scheduled} requests: ${errorCodes.join(', ') || 'not sent'}`,
-  stall: ({ member, measured }) => `stalled: a WAL fsync or commit of ${member} took over ${formatMs(measured)}`,
-  unsafe: ({ writes, syncs }) =>
-    `is unsafe: it acknowledged ${countOf(writes, 'write')} with ${countOf(syncs, 'sync')} of its log, so a power failure can lose writes`,
-  election: () => 'lost its leader under load',
+const FAULT: Wording<Fault, string, Side> = {
+  'bad-backup': ({ message }, side) => `The ${side} could not use the backup: ${message}`,
+  'no-start': ({ message }, side) => `The ${side} failed to start: ${message}`,
+  'no-service': ({ message }, side) => `The ${side} failed to serve the workload: ${message}`,
+  ended: ({ message }, side) => `The ${side} exited during the workload: ${message}`,
+  'wrong-answer': ({ message }, side) => `The ${side} failed the consistency check: ${message}`,
+  'late-watch': ({ message }, side) => `The ${side} delayed watch events: ${message}`,
+  'failed-requests': ({ failed, scheduled, errorCodes }, side) =>
+    `The ${side} failed ${failed} of ${scheduled} requests: ${errorCodes.join(', ') || 'not sent'}`,
+  stall: ({ member, measured }, side) =>
+    `The ${side} stalled: a WAL fsync or backend commit on ${member} took over ${formatMs(measured)}`,
+  unsafe: ({ writes, syncs }, side) =>
+    `The ${side} is unsafe: it acknowledged ${countOf(writes, 'write')} with ${countOf(syncs, 'WAL fsync')}, so a power failure can lose data`,
+  election: (_, side) => `The ${side} had a leader election under load`,
 };
 
-/** Follows "The candidate". */
-export function faultText(fault: Fault): string {
-  return worded(FAULT, fault, undefined);
+export function faultText(fault: SideFault): string {
+  return worded<Fault, string, Side>(FAULT, fault, fault.side);
 }
 
 export function wordedFault(ruling: FaultRuling): Pick<MetricResult, 'verdict' | 'text'> {
-  if (ruling.id === 'cut-short') return { verdict: ruling.verdict, text: 'The gate was cut short.' };
+  const { verdict } = ruling;
+  if (ruling.id === 'cut-short') return { verdict, text: 'The gate was interrupted.' };
   if (ruling.id === 'not-run') {
-    const missing = ruling.stage === 'pairs' ? 'pair' : 'round with three members';
-    return { verdict: ruling.verdict, text: `No ${missing} could be measured.` };
+    const text = ruling.stage === 'pairs' ? 'No pairs could be measured.' : 'No cluster rounds could be measured.';
+    return { verdict, text };
   }
-  const { verdict, last, own, others } = ruling;
-  const counts = last.kind === 'broken' ? '' : ` (candidate: ${countOf(own, 'time')}, baseline: ${others})`;
-  return { verdict, text: `The ${last.side} ${faultText(last)}${counts}` };
+  const { last, own, others } = ruling;
+  const counts = last.kind === 'broken' ? '' : ` (occurrences: candidate ${own}, baseline ${others})`;
+  return { verdict, text: faultText(last) + counts };
 }
 
 const STEP: Wording<NextStep, string> = {
   'run-again': () => 'Run the gate again',
   look: () => 'Review the warnings, which do not fail the gate',
   bisect: ({ profile }) =>
-    `To find the commit, let git bisect run this gate with ${profile === undefined ? '' : `--profile ${shellWord(profile)} `}--bisect`,
+    `To find the commit, run this gate under git bisect run with ${profile === undefined ? '' : `--profile ${shellWord(profile)} `}--bisect`,
   generator: ({ metrics }) =>
     `Use more --generators on a host with more CPUs, or set action: warn for ${ruleKeys(metrics)} in --rules`,
-  'one-sided': ({ metrics }) => `Set up both sides alike, or set action: off for ${ruleKeys(metrics)} in --rules`,
+  'one-sided': ({ metrics }) =>
+    `Make both sides report the same metrics, or set action: off for ${ruleKeys(metrics)} in --rules`,
   quieter: ({ metrics }) => `Use a quieter host, or set a wider margin for ${ruleKeys(metrics)} in --rules`,
   'more-rounds': ({ minutes, profile }) =>
     `More rounds are needed. Rerun with ${profile === undefined ? '' : `--profile ${profile} `}--time-budget ${minutes}m`,
   'more-pairs': ({ minutes, morePairs, moreS }) =>
-    `Deciding needs about ${countOf(morePairs, 'more pair')} (${formatSeconds(Math.ceil(moreS))}). Rerun with --time-budget ${minutes}m`,
+    `A verdict needs about ${countOf(morePairs, 'more pair')} (${formatSeconds(Math.ceil(moreS))}). Rerun with --time-budget ${minutes}m`,
 };
 
 const MAX_KEYS = 4;
@@ -138,8 +155,9 @@ export function nextStepText(step: NextStep, changes?: readonly string[]): strin
 
 function sameProgramText(changes: readonly string[], metrics: readonly string[]): string {
   if (changes.length === 0) {
-    return `Both sides are the same, so this is a false alarm: raise smallestEffect for ${ruleKeys(metrics)} in --rules`;
+    return `The baseline and the candidate are identical, so this is a false alarm. Raise smallestEffect for ${ruleKeys(metrics)} in --rules`;
   }
-  const remedy = changes.length === 1 ? 'undo that change' : 'gate one change at a time';
-  return `The sides differ only in ${changes.join(', ')}: ${remedy}, or accept the cost`;
+  return changes.length === 1
+    ? `The only difference is ${changes[0]}. Revert it, or accept the regression`
+    : `The only differences are ${changes.join(', ')}. Test them one at a time, or accept the regression`;
 }

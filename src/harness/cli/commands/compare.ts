@@ -17,18 +17,20 @@ export const compareCommand = defineCommand({
   name: 'compare',
   summary: SUMMARIES.compare,
   examples: [
-    ['compare BASELINE CANDIDATE', 'Two stored runs'],
-    ['compare B1 C1 B2 C2 B3 C3 B4 C4 B5 C5', 'Five pairs, measured alternately: enough for a verdict'],
-    ['compare --history nights RUN', 'One run against the spread of the earlier runs in a folder'],
-    ['compare BASELINE CANDIDATE --report compare.html', 'As a page'],
+    ['compare BASELINE CANDIDATE', 'Show two stored runs side by side'],
+    ['compare B1 C1 B2 C2 B3 C3 B4 C4 B5 C5', 'Compare five interleaved pairs, enough for a verdict'],
+    ['compare --history nights RUN', 'Compare one run with the earlier runs in a directory'],
+    ['compare BASELINE CANDIDATE --report compare.html', 'Write an HTML report'],
   ],
   options: {
-    run: required(listOption('run', text('RUN'), 'Run directories or run.json files: baseline, candidate, and so on')),
-    history: option('--history', text('FOLDER'), 'Judge one run against the earlier runs in this folder'),
-    machineChanged: toggle('--machine-changed', 'The machine is the change under test: judge although it differs'),
+    run: required(
+      listOption('run', text('RUN'), 'Run directories or run.json files, alternating between baseline and candidate'),
+    ),
+    history: option('--history', text('DIRECTORY'), 'Compare one run with the earlier runs in this directory'),
+    machineChanged: toggle('--machine-changed', 'Allow different hosts, when the host is the change under test'),
     report: OWN_REPORT_OPTION,
     ...OWN_CI_OPTIONS,
-    format: option('--format', oneOf(['text', 'markdown', 'html']), 'Format of the comparison', 'text'),
+    format: option('--format', oneOf(['text', 'markdown', 'html']), 'Output format', 'text'),
     output: outputFile('--output', 'Write to this new file instead of stdout'),
   },
   run: async (args, context) => {
@@ -38,17 +40,17 @@ export const compareCommand = defineCommand({
       const isProbe = stored.some(({ kind }) => kind === 'probe' || kind === 'probes');
       throw new UsageError(
         isProbe
-          ? 'compare is for runs: use etcdmark report to compare disk probes'
-          : 'compare needs single runs: give the folders of runs inside those that assess made',
+          ? 'compare only accepts workload runs: use etcdmark report to compare disk probes'
+          : 'compare needs single runs: for an assessment, pass one of its run subdirectories',
       );
     }
     // Two copies of one run would count as two measurements.
     const ids = runs.map(({ id }) => id);
     const twice = ids.find((id, i) => ids.indexOf(id) < i);
-    if (twice !== undefined) throw new UsageError(`run ${twice} is named twice: name each run once`);
+    if (twice !== undefined) throw new UsageError(`run ${twice} is listed twice: pass each run only once`);
     if (args.history === undefined && runs.length % 2 === 1) {
       throw new UsageError(
-        'compare needs pairs of runs, BASELINE CANDIDATE...: to show any number, use etcdmark report',
+        'compare needs pairs of runs (BASELINE CANDIDATE ...): to show any number of runs, use etcdmark report',
       );
     }
     const comparison =
@@ -62,11 +64,13 @@ export const compareCommand = defineCommand({
 });
 
 async function withHistory(path: string, named: readonly Run[], isMachineChanged: boolean): Promise<Comparison> {
-  if (named.length > 1) throw new UsageError('--history judges one run: etcdmark compare --history FOLDER RUN');
+  if (named.length > 1) throw new UsageError('--history takes one run: use etcdmark compare --history DIRECTORY RUN');
   const { results, warnings } = await readHistory(path);
   const runs = results.filter((one) => one.kind === 'run');
   if (runs.length === 0 && results.length > 0) {
-    throw new UsageError(`--history ${path} holds gates, which are judged already: use etcdmark report`);
+    throw new UsageError(
+      `--history ${path} contains gate results, which already have verdicts: view them with etcdmark report`,
+    );
   }
   const comparison = historyComparison(compareWithHistory(runs, named[0]!, isMachineChanged));
   return { ...comparison, notes: [...(comparison.notes ?? []), ...warnings] };

@@ -14,11 +14,11 @@ export const gateCommand = defineCommand({
   name: 'gate',
   summary: SUMMARIES.gate,
   examples: [
-    ['gate --baseline 3.6.16 --candidate ./bin/etcd', 'Your own build against a release, which is downloaded'],
-    ['gate --baseline 3.6.16 --candidate 3.7.3 --rules upgrade', 'Whether users would notice an upgrade'],
-    ["gate --baseline etcd --candidate 'etcd --snapshot-count=1000'", 'One etcd with and without a flag'],
-    ["gate --baseline 'etcd data-root=/mnt/a' --candidate 'etcd data-root=/mnt/b'", 'One etcd on two disks'],
-    ['gate --baseline etcd --self-test 10', 'How often this machine raises a false alarm'],
+    ['gate --baseline 3.6.16 --candidate ./bin/etcd', 'Compare a local build with a downloaded release'],
+    ['gate --baseline 3.6.16 --candidate 3.7.3 --rules upgrade', 'Check an upgrade for user-visible regressions'],
+    ["gate --baseline etcd --candidate 'etcd --snapshot-count=1000'", 'Test a flag change'],
+    ["gate --baseline 'etcd data-root=/mnt/a' --candidate 'etcd data-root=/mnt/b'", 'Compare two disks'],
+    ['gate --baseline etcd --self-test 10', 'Measure the false alarm rate on this host'],
   ],
   options: {
     ...GATE_OPTIONS,
@@ -26,9 +26,9 @@ export const gateCommand = defineCommand({
     selfTest: option(
       '--self-test',
       wholeNumber(1, 1_000),
-      'Compare the baseline with itself in N gates, and count the failures',
+      'Compare the baseline with itself N times and count false alarms',
     ),
-    bisect: toggle('--bisect', 'Exit as git bisect run expects: 1 if a metric is worse, 125 if this build cannot tell'),
+    bisect: toggle('--bisect', 'Use the exit codes of git bisect run: 1 for a regression, 125 to skip the commit'),
     report: REPORT_OPTION,
     ...CI_OPTIONS,
     history: writes('lines', option('--history', text('FILE'), 'Append the result to this file as one line of JSON')),
@@ -42,8 +42,7 @@ export const gateCommand = defineCommand({
       if (history !== undefined) await context.tryOutput(() => addToGateHistory(history, document));
     };
     if (args.selfTest !== undefined) {
-      if (args.bisect)
-        throw new UsageError('--self-test says nothing about a commit: remove either --self-test or --bisect');
+      if (args.bisect) throw new UsageError('--self-test cannot be combined with --bisect: remove one of them');
       const result = await selfTest(args.selfTest, args, context, record);
       await print(result, args, context);
       await saveReports(result, args, context);

@@ -16,13 +16,15 @@ import {
   type PairedMetric,
 } from './worse.ts';
 
+type ComparedMetric = PairedMetric & Pick<RunFigure, 'jsonName'>;
+
 export type PairReason = { readonly verdict: Verdict } & (
   | RunFault
   | Difference
   | Ruling<'one-pair'>
   | Ruling<'saturated-runs' | 'partial-runs', { count: number; runs: number }>
-  | Ruling<'few-pairs', { metric: PairedMetric; measured: number; needed: number }>
-  | Ruling<'ratio', { metric: PairedMetric } & Partial<Excesses> & ReturnType<typeof ratioOf>>
+  | Ruling<'few-pairs', { metric: ComparedMetric; measured: number; needed: number }>
+  | Ruling<'ratio', { metric: ComparedMetric } & Partial<Excesses> & ReturnType<typeof ratioOf>>
   | Ruling<'error-rates', { pairs: number } & ErrorRates>
 );
 
@@ -75,7 +77,7 @@ function judgePairs(baselines: readonly Run[], candidates: readonly Run[], error
   const faults = newFaults(baselines, candidates);
   if (baselines.length === 1) return [...faults, { id: 'one-pair', verdict: 'inconclusive' }];
   const details = [CPU, MEMORY, ...detailsOf(baselines)].filter((one) => standsOut(one, baselines, candidates));
-  const paired = ({ step, path, ...figure }: RunFigure): PairedMetric => ({
+  const paired = ({ step, path, ...figure }: RunFigure): ComparedMetric => ({
     ...figure,
     smallestEffect: step,
     margin: step,
@@ -90,7 +92,7 @@ function judgePairs(baselines: readonly Run[], candidates: readonly Run[], error
   ];
 }
 
-function judgeFigures(metrics: readonly PairedMetric[], errorRates: ErrorRates): PairReason[] {
+function judgeFigures(metrics: readonly ComparedMetric[], errorRates: ErrorRates): PairReason[] {
   // Bonferroni's correction. A pass needs none, because every metric must pass.
   const alpha = { fail: errorRates.falseAlarms / metrics.length, pass: errorRates.missed };
   return metrics.map((metric) => {

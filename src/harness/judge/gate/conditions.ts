@@ -20,7 +20,7 @@ function ofVolume(read: (volume: Volume) => unknown): Conditions[string] {
 }
 
 export const MACHINE: Conditions = {
-  processor: (run) => run.environment.cpu,
+  'CPU model': (run) => run.environment.cpu,
   'instance type': (run) => run.environment.instanceType,
   'number of CPUs': (run) => run.environment.cpuCount,
   'CPU limit': (run) => run.environment.cpuLimit,
@@ -36,8 +36,8 @@ const SETUP: Conditions = {
   'number of members': (run) => run.target.members,
   scale: (run) => JSON.stringify(run.profile.scale),
   cluster: ({ cluster: { nodes, pods, parameters = {} } = {} }) => ({ nodes: nodes ?? 0, pods: pods ?? 0, parameters }),
-  'use of TLS': (run) => Boolean(run.target.tls),
-  'round trip of the links': (run) => run.target.links?.rttMs,
+  TLS: (run) => Boolean(run.target.tls),
+  'peer RTT': (run) => run.target.links?.rttMs,
   backup: ({ target: { snapshot: one } }) =>
     one && { sizeBytes: one.sizeBytes, revision: one.revision, hash: one.hash },
   'number of clients': (run) => run.profile.clients,

@@ -7,6 +7,8 @@ import { METRICS, type Unit } from './metrics.ts';
 import type { PairedMetric } from './worse.ts';
 
 export interface RunFigure extends Pick<PairedMetric, 'name' | 'better' | 'limitMs'> {
+  /** The name in a comparison's JSON, if it differs from the displayed `name`. Programs may match on it, so it must not change. */
+  readonly jsonName?: string;
   readonly path: string;
   /** The change that matters between nights: 0.2 is 20 %. Assumed, and larger than in a gate, where turns cancel the noise. */
   readonly step: number;
@@ -17,24 +19,28 @@ function figure(name: string, path: string, step: number, unit: Unit = 'ms'): Ru
   return { name, path, step, unit, better: 'lower' };
 }
 
-export const P50 = figure('Response time p50', 'total.responseMs.p50', 0.5);
-export const P99 = figure('Response time p99', 'total.responseMs.p99', 2);
-export const RATE: RunFigure = { ...figure('Requests per second', 'total.ratePerS', 0.2, 'perS'), better: 'higher' };
+export const P50: RunFigure = { ...figure('Latency p50', 'total.responseMs.p50', 0.5), jsonName: 'Response time p50' };
+export const P99: RunFigure = { ...figure('Latency p99', 'total.responseMs.p99', 2), jsonName: 'Response time p99' };
+export const RATE: RunFigure = {
+  ...figure('Throughput', 'total.ratePerS', 0.2, 'perS'),
+  jsonName: 'Requests per second',
+  better: 'higher',
+};
 export const CPU = figure('CPU time per request', 'server.cpuUsPerOp', 0.2, 'us');
 export const MEMORY = figure('Memory', 'server.rssBytes', 0.5, 'bytes');
 
 /** Those of tables and trends. */
-export const FIGURES = [
+export const FIGURES: readonly RunFigure[] = [
   P50,
   P99,
   RATE,
-  figure('Requests that failed', 'total.errorShare', 0.2, 'share'),
+  { ...figure('Error rate', 'total.errorShare', 0.2, 'share'), jsonName: 'Requests that failed' },
   figure('WAL fsync p99', 'server.walFsyncMs.p99', 0.2),
   figure('WAL fsyncs', 'server.walFsyncs', 0.2, 'count'),
   CPU,
   MEMORY,
-  figure('Database', 'server.dbSizeBytes', 0.2, 'bytes'),
-  figure('CPU suite of the machine', 'cpuSuite.p50Ms', 0.2),
+  { ...figure('Database size', 'server.dbSizeBytes', 0.2, 'bytes'), jsonName: 'Database' },
+  { ...figure('Host CPU benchmark', 'cpuSuite.p50Ms', 0.2), jsonName: 'CPU suite of the machine' },
 ];
 
 /** The upper limit that the run was judged by. */
@@ -51,8 +57,11 @@ export function detailsOf(baselines: readonly Run[]): RunFigure[] {
   const { walFsyncP99Ms: wal, backendCommitP99Ms: commit } = METRICS;
   const kinds = Object.keys(baselines.at(-1)!.operations);
   return [
-    ...kinds.map((kind) => figure(`Response time p50 of ${kind}`, `operations.${kind}.responseMs.p50`, P50.step)),
-    figure('Delivery of a watch event, p50', 'watch.deliveryMs.p50', P50.step),
+    ...kinds.map((kind) => ({
+      ...figure(`Latency p50 (${kind})`, `operations.${kind}.responseMs.p50`, P50.step),
+      jsonName: `Response time p50 of ${kind}`,
+    })),
+    { ...figure('Watch latency p50', 'watch.deliveryMs.p50', P50.step), jsonName: 'Delivery of a watch event, p50' },
     { ...wal, path: 'server.walFsyncMs.p99', step: wal.smallestEffect },
     { ...commit, path: 'server.backendCommitMs.p99', step: commit.smallestEffect },
   ].filter(
@@ -69,12 +78,14 @@ export function standsOut(figure: RunFigure, baselines: readonly Run[], candidat
 }
 
 export function comparedFigures(baselines: readonly Run[], candidates: readonly Run[]): Comparison['figures'] {
-  return FIGURES.flatMap(({ name, path }) => {
+  return FIGURES.flatMap(({ name, jsonName = name, path }) => {
     const [before, after] = [valuesAt(baselines, path), valuesAt(candidates, path)];
     if (before.length === 0 || after.length === 0) return [];
     const [baseline, candidate] = [median(before), median(after)];
     const ratio = baseline > 0 ? candidate / baseline : undefined;
-    return [{ name, path, baseline, candidate, ...definedOf({ ratio, limit: limitOf(candidates[0]!, path) }) }];
+    return [
+      { name: jsonName, path, baseline, candidate, ...definedOf({ ratio, limit: limitOf(candidates[0]!, path) }) },
+    ];
   });
 }
 

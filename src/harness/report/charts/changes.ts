@@ -12,8 +12,8 @@ export interface Change {
 }
 
 const STYLES: Readonly<Record<Verdict, { label: string; colour: ColourName }>> = {
-  pass: { label: '✓ not worse', colour: 'accent' },
-  fail: { label: '✗ worse', colour: 'fail' },
+  pass: { label: '✓ passed', colour: 'accent' },
+  fail: { label: '✗ regressed', colour: 'fail' },
   inconclusive: { label: '? inconclusive', colour: 'text' },
 };
 
@@ -33,12 +33,12 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
   const y = scaled('row', [changes.length - 0.6, -0.6], null, { nice: false });
   const color = OWN_COLOUR;
   return {
-    title: 'Change from the baseline',
+    title: 'Change vs. baseline, by metric (%)',
     caption:
-      'The dot is the change, and the bar its 95% interval, or the range of the rounds. A short line marks no change. The axis is logarithmic.',
+      'Dots show the measured change, and bars the 95% CI (or the range, with fewer than six pairs or rounds). The tick marks 0%. Log scale.',
     legend: [
       ...Object.values(STYLES).map((style): LegendEntry => ({ ...style, mark: 'line' })),
-      { label: 'limit', letter: LIMIT, mark: 'letter', colour: 'fail' },
+      { label: 'threshold', letter: LIMIT, mark: 'letter', colour: 'fail' },
     ],
     description: changes.map(({ label }) => label).join('; '),
     height: 38 * changes.length,

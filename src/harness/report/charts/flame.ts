@@ -1,4 +1,4 @@
-import type { Frame } from '../../results/gate.ts';
+import type { Frame, Suspect } from '../../results/gate.ts';
 import { formatShare } from '../../results/run/index.ts';
 import { OWN_COLOUR } from './axes.ts';
 import { type Chart, COLOUR, MARGINS, WIDTHS } from './draw.ts';
@@ -8,21 +8,49 @@ const FONT_SIZE = 11;
 /** No font is available here to measure a name. */
 const CHARACTER_WIDTH = 6.1;
 
-/** A differential flame graph, with the callers on top. `what`: the cost, such as `CPU time`. */
-export function flameChart(frames: readonly Frame[], what: string): Chart | undefined {
-  if (frames.length === 0) return undefined;
-  const changeText = ({ change }: Frame): string => {
-    if (change === 0) return 'no clear change';
-    return change === 1 ? 'new' : change > 0 ? `+${formatShare(change / (1 - change))}` : `-${formatShare(-change)}`;
-  };
+/** A function with at least this share of its cost missing from the baseline looks new. */
+const MIN_NEW_CHANGE = 0.9;
+/** Assumed: new work makes the caller grow by at least this share of its cost. */
+const MIN_CALLER_GROWTH = 0.5;
+
+interface ShownFrame extends Frame {
+  readonly mayBeRenamed?: boolean;
+}
+
+/**
+ * Frames are matched to the baseline by name, so code that was only renamed, inlined or moved to another library looks new. Clears the
+ * change of such a frame unless its caller grew accordingly, or the judge named it. `frames` lists each frame before its children.
+ */
+function discountRenames(frames: readonly Frame[], suspects: readonly Suspect[]): ShownFrame[] {
+  const named = new Set(suspects.flatMap(({ name, callers }) => [name, ...callers]));
+  const growthByDepth: number[] = [];
+  return frames.map((frame) => {
+    const { name, depth, share, change } = frame;
+    const hasCallerGrown = (growthByDepth[depth - 1] ?? 0) >= MIN_CALLER_GROWTH * share;
+    const mayBeRenamed = change >= MIN_NEW_CHANGE && !hasCallerGrown && !named.has(name);
+    growthByDepth[depth] = mayBeRenamed ? 0 : share * change;
+    return mayBeRenamed ? { ...frame, change: 0, mayBeRenamed } : frame;
+  });
+}
+
+function changeText({ change, mayBeRenamed }: ShownFrame): string {
+  if (mayBeRenamed) return 'possibly renamed or moved';
+  if (change === 0) return 'no clear change';
+  return change === 1 ? 'new' : change > 0 ? `+${formatShare(change / (1 - change))}` : `-${formatShare(-change)}`;
+}
+
+/** A differential flame graph, with callers on top. `what` names the profiled resource, such as `CPU time`. */
+export function flameChart(stored: readonly Frame[], what: string, suspects: readonly Suspect[]): Chart | undefined {
+  if (stored.length === 0) return undefined;
+  const frames = discountRenames(stored, suspects);
   const pixels = (field: string): object => ({ field, type: 'quantitative', scale: null });
   return {
-    title: `Flame graph of the candidate’s ${what}`,
-    caption: `Each function stands below its caller, and is as wide as its share of the ${what}. The stronger its colour, the more it differs from the function of that name in the baseline.`,
-    description: 'The call stacks of the candidate. The table below has the same data.',
+    title: `Flame graph: ${what} in the candidate`,
+    caption: `Callers are on top, and width is the share of the total. A darker color means a larger change from the baseline. A function that the baseline lacks stays gray unless its caller grew, because it may only have been renamed or moved.`,
+    description: 'The candidate’s call stacks. The table below has the same data.',
     legend: [
-      { label: '▲ more than in the baseline', mark: 'area', colour: 'fail' },
-      { label: '▼ less', mark: 'area', colour: 'accent' },
+      { label: '▲ increased', mark: 'area', colour: 'fail' },
+      { label: '▼ decreased', mark: 'area', colour: 'accent' },
       { label: 'no clear change', mark: 'area', colour: 'grid' },
     ],
     height: ROW_HEIGHT * (1 + Math.max(...frames.map(({ depth }) => depth))),

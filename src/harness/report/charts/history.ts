@@ -18,11 +18,10 @@ export function historyChart(
   ]);
   const moves = rows.flatMap(({ moved }, index) => (moved === undefined ? [] : [index + 0.5]));
   return {
-    title: `${name} over time`,
-    caption:
-      'Each point is one stored probe, oldest first. A dotted line marks a lasting change of the p99. The latency axis is logarithmic.',
+    title: `WAL fsync latency over time: ${name}`,
+    caption: 'One point per probe, oldest first. A dotted line marks a sustained change in p99. Log scale.',
     legend: linesLegend(['p50', 'p99'], budgetMs),
-    description: `${rows.length} probes; the newest has a p99 of ${formatMs(newest.p99Ms)}.`,
+    description: `${rows.length} probes. The latest p99 is ${formatMs(newest.p99Ms)}.`,
     height: 180,
     spec: (width) => {
       const step = Math.ceil(rows.length / (width === 'wide' ? 20 : 6));

@@ -14,13 +14,14 @@ export function waitsChart(rounds: readonly Round[]): Chart | undefined {
   const spanS = startOf(rounds, rounds.length);
   if (spanS < 2) return undefined;
   const expiries = rounds.flatMap(({ series }, i) =>
-    series.baseline.expiries.map((t) => ({ t: startOf(rounds, i) + t, letter: 'E', label: 'a lease expires' })),
+    series.baseline.expiries.map((t) => ({ t: startOf(rounds, i) + t, letter: 'E', label: 'lease expiry' })),
   );
   const longest = (side: Side): string => formatMs(highest(rounds, 'longestMs', side, 1)[0]?.value ?? 0);
   return withMarks([...roundMarks(rounds), ...(spanS <= MOST_POINTS.wide ? expiries : [])], spanS, {
-    title: 'Longest wait of a request, over time',
-    caption: 'A stall of one side is its own. One that both have is probably the machine’s. The axis is logarithmic.',
-    description: `The longest wait was ${longest('baseline')} for the baseline, and ${longest('candidate')} for the candidate.`,
+    title: 'Max request latency over time',
+    caption:
+      'A spike on only one side points to that etcd. A spike on both sides is probably caused by the host. Log scale.',
+    description: `Max latency was ${longest('baseline')} for the baseline and ${longest('candidate')} for the candidate.`,
     legend: linesLegend(SIDES),
     height: 190,
     layers: (width) => {
@@ -43,9 +44,10 @@ export function memoryChart(rounds: readonly Round[]): Chart | undefined {
   const color = bySide(styles.map(({ colour }) => COLOUR[colour]));
   const strokeDash = bySide(styles.map(({ dash }) => (dash.length === 0 ? [1, 0] : dash)));
   return withMarks(roundMarks(rounds), spanS, {
-    title: 'Memory over time',
-    caption: 'Resident MiB of the largest member. It includes garbage; the gate judges what stays after a collection.',
-    description: `At most ${formatBytes(baseline)} for the baseline, and ${formatBytes(candidate)} for the candidate.`,
+    title: 'Resident memory over time (MiB)',
+    caption:
+      'RSS of the largest member, including uncollected garbage. The verdict uses the heap retained after garbage collection.',
+    description: `Peak memory was ${formatBytes(baseline)} for the baseline and ${formatBytes(candidate)} for the candidate.`,
     legend: linesLegend(SIDES),
     height: 150,
     layers: (width) => {
@@ -63,7 +65,9 @@ function startOf(rounds: readonly Round[], index: number): number {
 }
 
 function roundMarks(rounds: readonly Round[]): TimeMark[] {
-  return rounds.slice(1).map((_, i) => ({ t: startOf(rounds, i + 1), letter: 'R', label: 'both start anew' }));
+  return rounds
+    .slice(1)
+    .map((_, i) => ({ t: startOf(rounds, i + 1), letter: 'R', label: 'restart for the next round' }));
 }
 
 /** The highest value in each of at most `most` stretches of time. */
@@ -82,5 +86,5 @@ function tableOf(rounds: readonly Round[], figure: Figure, format: (value: numbe
     const other = candidate!.find((one) => one.t === t)?.value;
     return [timeText(t), format(value), other === undefined ? '–' : format(other)];
   });
-  return { columns: ['From', 'Baseline', 'Candidate'], rows, note: 'The highest value until the next row.' };
+  return { columns: ['From', 'Baseline', 'Candidate'], rows, note: 'Each row shows the maximum in its interval.' };
 }

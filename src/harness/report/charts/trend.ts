@@ -8,8 +8,8 @@ import { type Chart, COLOUR, SERIES, type WidthName } from './draw.ts';
 const DAY_MS = 86_400_000;
 
 const MARKED = [
-  { verdict: 'fail', label: 'the result failed', colour: 'fail' },
-  { verdict: 'inconclusive', label: 'the result was inconclusive', colour: 'text' },
+  { verdict: 'fail', label: 'failed', colour: 'fail' },
+  { verdict: 'inconclusive', label: 'inconclusive', colour: 'text' },
 ] as const;
 
 /** `2026-03-14 09:26`, in UTC. */
@@ -25,16 +25,16 @@ export function trendChart(entries: readonly HistoryEntry[], trend: Trend): Char
   const labels = lines.length === 1 ? [name] : ['Candidate', 'Baseline'];
   const cell = (value: number | null = null): string => (value === null ? '–' : format(value));
   return {
-    title: name,
-    caption: `By date, in UTC.${trend.changes.length > 0 ? ' A dotted line marks a lasting change.' : ''}`,
+    title: `${name} over time`,
+    caption: `Dates are in UTC.${trend.changes.length > 0 ? ' A dotted line marks a sustained change.' : ''}`,
     legend: [
       ...(lines.length === 1 ? [] : linesLegend(labels)),
-      ...(trend.limit === undefined ? [] : [limitEntry(`limit of ${cell(trend.limit)}`)]),
+      ...(trend.limit === undefined ? [] : [limitEntry(`limit (${cell(trend.limit)})`)]),
       ...MARKED.filter(({ verdict }) => entries.some((one) => one.verdict === verdict)).map(
         ({ verdict, ...entry }) => ({ ...entry, mark: 'letter', letter: MARKS[verdict].sign }) as const,
       ),
     ],
-    description: `${entries.length} results; the newest has ${cell(trend.values.at(-1))}.`,
+    description: `${entries.length} results. The latest value is ${cell(trend.values.at(-1))}.`,
     height: 130,
     top: 24,
     spec: (width) => spec(entries, trend, width),

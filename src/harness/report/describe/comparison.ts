@@ -1,29 +1,27 @@
 /** Stored runs of a baseline and a candidate. */
-import { SIDES } from '../../results/gate.ts';
+import { SIDES, type Reason } from '../../results/gate.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, type Cell, list, section, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import { changeText } from '../../wording/gate.ts';
 import { shownMetric } from '../metric.ts';
-import { byPercentile, ifKnown, reasonList } from './parts.ts';
+import { byPercentile, ifKnown, joined, reasonList } from './parts.ts';
 
 const HEADLINE: Readonly<Record<Verdict, string>> = {
-  pass: 'The candidate is not worse than the baseline',
-  fail: 'The candidate is worse than the baseline',
-  inconclusive: 'These runs do not show whether the candidate is better or worse',
+  pass: 'No regressions beyond the thresholds.',
+  fail: 'The candidate is worse than the baseline.',
+  inconclusive: 'These runs cannot confirm or rule out a regression.',
 };
 
 export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
   const { verdict, figures, reasons, responseMs, notes = [] } = comparison;
-  const [largest] = reasons
-    .flatMap((reason) => (reason.verdict === 'fail' ? (reason.change ?? []) : []))
-    .sort((a, b) => Math.abs(Math.log(b.ratio)) - Math.abs(Math.log(a.ratio)));
-  // A fault, such as a wrong answer, comes before any figure.
-  const first = reasons.find((reason) => reason.verdict === verdict && verdict !== 'pass');
-  const cause = first?.change && largest ? `${largest.name} ${changeText(largest.ratio)}.` : first?.text;
-  const text = `${HEADLINE[verdict]}${first?.change ? ':' : '.'} ${cause ?? ''}`.trim();
-  const rows = figures.map(({ name, path, baseline, candidate, ratio, limit }) => {
-    const { format } = shownMetric(path);
+  const deciding = reasons.filter((reason) => reason.verdict === verdict && verdict !== 'pass');
+  const size = ({ change }: Reason): number => Math.abs(Math.log(change?.ratio ?? 1));
+  // A fault, such as a failed consistency check, is listed first and takes precedence over the largest regression.
+  const [cause] = verdict === 'fail' && deciding[0]?.change ? deciding.toSorted((a, b) => size(b) - size(a)) : deciding;
+  const text = joined([HEADLINE[verdict], cause?.text], ' ');
+  const rows = figures.map(({ path, baseline, candidate, ratio, limit }) => {
+    const { name, format } = shownMetric(path);
     const cell = (value: number): Cell =>
       value > (limit ?? Infinity) ? { mark: 'warning', text: format(value) } : format(value);
     return [name, cell(baseline), cell(candidate), ifKnown(ratio, changeText) ?? '', ifKnown(limit, format) ?? ''];
@@ -33,12 +31,12 @@ export function describeComparison(comparison: ResultOf<'comparison'>): Blocks {
     responseMs &&
       byPercentile(
         'compare-response',
-        'Response time by percentile',
+        'Latency by percentile',
         '',
         SIDES.map((side) => ({ label: side, latency: responseMs[side] })),
       ),
     list([`Baseline: ${comparison.baseline}`, `Candidate: ${comparison.candidate}`, ...notes]),
-    table({ columns: ['Figure', 'Baseline', 'Candidate', 'Change', 'Limit'], rows }),
-    section('Why', reasonList(reasons)),
+    table({ columns: ['Metric', 'Baseline', 'Candidate', 'Change', 'Limit'], rows }),
+    section('Checks', reasonList(reasons)),
   ];
 }

@@ -8,12 +8,20 @@ import { type Blocks, chart, list, paragraph, paste, section } from '../blocks.t
 import { flameChart } from '../charts/flame.ts';
 import type { ResultOf } from '../../results/result.ts';
 
-const COSTS: Readonly<Record<CostKind, { name: string; per: string; format: (value: number) => string }>> = {
-  cpu: { name: 'CPU time', per: ' per request', format: formatMs },
-  blocked: { name: 'time in sleeps and system calls', per: ' per request', format: formatMs },
-  locks: { name: 'time that others wait for its locks', per: ' per request', format: formatMs },
-  heap: { name: 'heap in use', per: '', format: formatBytes },
-  allocations: { name: 'allocated memory', per: '', format: formatBytes },
+const COSTS: Readonly<Record<CostKind, { name: string; heading: string; format: (value: number) => string }>> = {
+  cpu: { name: 'CPU time', heading: 'Largest increases in CPU time per request:', format: formatMs },
+  blocked: {
+    name: 'sleep and syscall time',
+    heading: 'Largest increases in sleep and syscall time per request:',
+    format: formatMs,
+  },
+  locks: {
+    name: 'lock contention',
+    heading: 'Largest increases in lock contention per request, by lock holder:',
+    format: formatMs,
+  },
+  heap: { name: 'heap in use', heading: 'Largest increases in heap in use:', format: formatBytes },
+  allocations: { name: 'allocated bytes', heading: 'Largest increases in allocated bytes:', format: formatBytes },
 };
 
 export function whereSection({ explanation }: ResultOf<'gate'>): Blocks {
@@ -23,7 +31,7 @@ export function whereSection({ explanation }: ResultOf<'gate'>): Blocks {
 export function acceptSection(gate: ResultOf<'gate'>): Blocks {
   const file = acceptedFile(gate);
   if (file === undefined) return undefined;
-  const advice = 'Save this with your own reason, and add --accepted FILE:';
+  const advice = 'Save this to a file, edit the reason, and rerun with --accepted FILE:';
   return section('To accept this regression', paragraph(advice), paste(file, 'yaml'));
 }
 
@@ -34,7 +42,7 @@ const ACCEPTED_DAYS = 120;
 export function acceptedFile(gate: Pick<GateDocument, 'results' | 'startedAt' | 'candidate'>): string | undefined {
   const until = new Date(Date.parse(gate.startedAt) + ACCEPTED_DAYS * 86_400_000);
   if (Number.isNaN(until.getTime())) return undefined;
-  const reason = JSON.stringify(`Comes with ${gate.candidate.target}`);
+  const reason = JSON.stringify(`Expected with ${gate.candidate.target}`);
   const entries = failedMetrics(gate.results).map(({ metric, ratio = 1, interval = [ratio, ratio], worstRatio }) => {
     const { better, margin } = metricOf(metric);
     // The next gate passes only if it is clearly within the limit, so the usual margin comes on top.
@@ -48,17 +56,17 @@ export function acceptedFile(gate: Pick<GateDocument, 'results' | 'startedAt' | 
 
 function whereBlocks({ metric, skipped, cost = 'cpu', functions = [], frames = [], files }: Explanation): Blocks {
   if (skipped !== undefined) return paragraph(`Not profiled: ${skipped}.`);
-  const { name, per, format } = COSTS[cost];
-  const repeated = `etcd’s profiler ran for “${metricOf(metric).name}”.`;
+  const { name, heading, format } = COSTS[cost];
+  const repeated = `The scenario for “${metricOf(metric).name}” was rerun with pprof.`;
   const items = functions.map(({ name: title, baseline, candidate, callers }) => {
-    const growth = `from ${baseline === 0 ? 'nothing' : format(baseline)} to ${format(candidate)}`;
+    const growth = baseline === 0 ? `${format(candidate)} (new)` : `${format(baseline)} → ${format(candidate)}`;
     return { title, text: callers.length > 0 ? `${growth}, called by ${callers.join(' ← ')}` : growth };
   });
   const index = cost === 'allocations' ? ' -sample_index=alloc_space' : '';
   return [
-    paragraph(`${repeated} ${items.length > 0 ? `By ${name}${per}, these grew most:` : 'No function stands out.'}`),
+    paragraph(`${repeated} ${items.length > 0 ? heading : 'No function stands out.'}`),
     list(items, 'steps'),
-    chart('flame', () => flameChart(frames, name)),
+    chart('flame', () => flameChart(frames, name, functions)),
     files && paste(`go tool pprof${index} -diff_base ${shellWord(files.baseline)} ${shellWord(files.candidate)}`),
   ];
 }

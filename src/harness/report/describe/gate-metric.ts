@@ -66,7 +66,10 @@ export function effectText(metric: string, effect: number): string {
 export function limitText(result: MetricResult): string | undefined {
   const { metric, smallestEffect, acceptedUntil } = result;
   if (smallestEffect === undefined) return undefined;
-  const floor = ifKnown(absoluteThreshold(result) || undefined, (value) => `and ${shownMetric(metric).format(value)}`);
+  const floor = ifKnown(
+    absoluteThreshold(result) || undefined,
+    (value) => `and over ${shownMetric(metric).format(value)}`,
+  );
   return joined([effectText(metric, smallestEffect), floor, acceptedUntil && `(accepted until ${acceptedUntil})`], ' ');
 }
 
@@ -84,7 +87,7 @@ export function boundsText({ interval, couldHaveSeen }: MetricResult): string | 
 /** For rounds, and for a regression that comes and goes, a count stands in place of the interval. */
 export function intervalText(result: MetricResult): string | undefined {
   const { metric, pairs, worseIn, worstRatio } = result;
-  if (worseIn && isOfStage(metric)) return `worse in ${worseIn} of ${countOf(pairs, 'round')}`;
-  if (worseIn) return `up to ${formatNumber(worstRatio ?? NaN)} × worse in ${worseIn} of ${countOf(pairs, 'pair')}`;
+  if (worseIn && isOfStage(metric)) return `over threshold in ${worseIn} of ${countOf(pairs, 'round')}`;
+  if (worseIn) return `up to ${formatNumber(worstRatio ?? NaN)}× worse in ${worseIn} of ${countOf(pairs, 'pair')}`;
   return ifKnown(boundsText(result), (bounds) => `${bounds}%`);
 }

@@ -65,9 +65,9 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
       gate.verdict === 'inconclusive' && deciding && noiseText(deciding),
       gate.disk.verdict !== 'pass' && gate.disk.text,
       holdsForText(gate.cluster),
-      [...rows].some((one) => markOf(one) === 'info') && 'Rows with • are undecided, and can only warn.',
+      [...rows].some((one) => markOf(one) === 'info') && '• marks a warn-only metric that is inconclusive.',
       [...rows].some(mediansDiffer) &&
-        'Changes are measured within pairs, so they can differ from the ratio of the medians.',
+        'Change is computed per pair, so it can differ from the ratio of the two medians.',
       ...[...rows].map(floorText),
       // The list of what was covered is long, and stands in the details.
       ...gate.notes.filter((_, i) => i !== gate.coverageNoteIndex),
@@ -78,7 +78,7 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
   const steps = nextSteps(gate).filter(({ id }) => id !== 'bisect' || gate.preset === undefined);
   const next = [
     ...(isUpgrade
-      ? [`The minor versions differ. To judge only what users would notice, use --rules ${UPGRADE_PRESET}`]
+      ? [`The minor versions differ. To fail only on user-visible regressions, use --rules ${UPGRADE_PRESET}`]
       : []),
     ...steps.map((step) => nextStepText(step, gate.changes)),
   ];
@@ -108,6 +108,8 @@ function headline({ verdict }: Gate, deciding: MetricResult | undefined, warning
 function regressionText(result: MetricResult): string {
   const { metric, ratio } = result;
   const [baseline, candidate] = figuresOf(result);
+  if (metricOf(metric).unit === 'share')
+    return `${nameOf(result)} regressed from ${baseline} to ${candidate} of requests.`;
   return ratio === undefined || metricOf(metric).floor !== undefined
     ? `${nameOf(result)} regressed from ${baseline} to ${candidate}.`
     : `${nameOf(result)} regressed by ${roundedChangeText(ratio).replace(/^[+-]/, '')}.`;
@@ -115,14 +117,14 @@ function regressionText(result: MetricResult): string {
 
 function outlierText(result: MetricResult): string {
   const { worstRatio = NaN, worseIn, pairs } = result;
-  return `${nameOf(result)} was up to ${formatNumber(worstRatio)} × worse in ${worseIn} of ${countOf(pairs, 'pair')}.`;
+  return `${nameOf(result)} was up to ${formatNumber(worstRatio)}× worse in ${worseIn} of ${countOf(pairs, 'pair')}.`;
 }
 
 function restText(passed: number, undecided: number, { verdict, preset }: Gate): string | undefined {
   if (verdict === 'fail' && preset === undefined && undecided > 0) {
-    return `Stopped at the first regression, with ${countOf(undecided, 'other metric')} not completed.`;
+    return `Stopped at the first confirmed regression; ${countOf(undecided, 'other metric')} not completed.`;
   }
-  const counts = joined([passed > 0 && `${passed} passed`, undecided > 0 && `${undecided} undecided`], ', ');
+  const counts = joined([passed > 0 && `${passed} passed`, undecided > 0 && `${undecided} inconclusive`], ', ');
   return counts === '' ? undefined : `Other metrics: ${counts}.`;
 }
 
@@ -130,14 +132,17 @@ function restText(passed: number, undecided: number, { verdict, preset }: Gate):
 function widestMarginText(results: readonly MetricResult[]): string | undefined {
   const width = ({ ruledOut = 0, smallestEffect = 1 }: MetricResult): number => ruledOut / smallestEffect;
   const [widest] = results.filter((one) => one.action === 'fail' && width(one) > 1).sort((a, b) => width(b) - width(a));
-  return widest && `${nameOf(widest)} is only shown to be within ${effectText(widest.metric, widest.ruledOut!)}.`;
+  return (
+    widest &&
+    `${nameOf(widest)} is within ${effectText(widest.metric, widest.ruledOut!)}, but a smaller regression is not ruled out.`
+  );
 }
 
 function noiseText(result: MetricResult): string | undefined {
   const { metric, noise, margin, pairs } = result;
   if (noise === undefined || margin === undefined || hasOutliers(result)) return undefined;
   const measured = countOf(pairs, isOfStage(metric) ? 'round' : 'pair');
-  return `${nameOf(result)} varied by ${formatShare(noise)} over ${measured}. A pass must rule out ${effectText(metric, margin)}.`;
+  return `${nameOf(result)} varied by ${formatShare(noise)} over ${measured}. To pass, it must be shown to be within ${effectText(metric, margin)}.`;
 }
 
 /** Assumed: a reader who divides the two values notices five percent. */
@@ -147,15 +152,13 @@ function mediansDiffer({ metric, baseline = 0, candidate = 0, ratio }: MetricRes
   );
 }
 
-/** Explains why the change of a failed metric is smaller than its values suggest. */
+/** Explains why a change is smaller than the two values suggest. The ratio of a cluster metric does not use the floor. */
 function floorText(result: MetricResult): string | false {
-  const { metric, baseline = 0, verdict } = result;
+  const { metric, baseline = 0, ratio } = result;
   const { floor = 0 } = metricOf(metric);
-  return (
-    verdict === 'fail' &&
-    baseline < floor &&
-    `${nameOf(result)}: the change counts from ${shownMetric(metric).format(floor)}, below which differences are noise.`
-  );
+  if (ratio === undefined || baseline >= floor || isOfStage(metric) || !isOverThreshold(result)) return false;
+  const { format } = shownMetric(metric);
+  return `${nameOf(result)}: ${roundedChangeText(ratio)} is relative to the noise floor (${format(floor)}), not to the baseline (${format(baseline)}).`;
 }
 
 function nameWithChange(result: MetricResult): string {

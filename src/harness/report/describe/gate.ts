@@ -56,30 +56,22 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   const head = [summed, whereSection(gate), acceptSection(gate)];
   if (summary) return head;
   const results = worstMetricsFirst(gate.results).filter(hasFigures);
-  const columns = [
-    'Metric',
-    'Change',
-    '95% interval',
-    'Baseline',
-    'Candidate',
-    'Threshold',
-    'Ruled out',
-    'Smallest detectable change',
-  ];
+  const columns = ['Metric', 'Change', '95% CI', 'Baseline', 'Candidate', 'Threshold', 'Within', 'Min. detectable'];
   const rows = results.map(tableRow);
   const data = { columns, rows: rows.map((row) => row.map((cell) => itemOf(cell).text)) };
-  const note = `A change is the typical one within a pair, while the values are each side’s medians. The smallest detectable change is found in nine of ten gates on this machine.`;
+  const note =
+    'Baseline and Candidate are medians. Change is the geometric mean of the per-pair ratios. Within is the bound that a passing metric was shown to meet. Min. detectable is the smallest regression that the gate would catch 90% of the time on this host.';
   const all = table({ columns, rows, note });
   const labels = labelsOf(environment).join(', ');
   const disk = pairs > 0 && gate.disk.verdict === 'pass' ? gate.disk.text : '';
   return [
     head,
     section(
-      'Both sides over time',
+      'Cluster latency and memory',
       rounds.length > 0 && [chart('waits', () => waitsChart(rounds)), chart('memory', () => memoryChart(rounds))],
     ),
     section(
-      'What was measured',
+      'Metrics',
       inShort(all),
       folded(`All ${countOf(rows.length, 'metric')}`, all),
       chart('changes', () =>
@@ -100,17 +92,17 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
 }
 
 function sideText({ target, version, tls, linkRttMs }: GateDocument['baseline']): string {
-  const links = ifKnown(linkRttMs, (ms) => `links of ${formatMs(ms)}`);
+  const links = ifKnown(linkRttMs, (ms) => `peer RTT ${formatMs(ms)}`);
   const known = joined([version !== target && version, tls && 'TLS', links], ', ');
   return joined([target, known && `(${known})`], ' ');
 }
 
 export function describeSelfTest(test: ResultOf<'gate-self-test'>): Blocks {
   const { verdict, gates, fail, pass, inconclusive, documents } = test;
-  const text = `${gates} gates of equal sides: ${fail} false alarms, ${pass} passed, ${inconclusive} inconclusive`;
+  const text = `Compared the baseline with itself ${countOf(gates, 'time')}: ${countOf(fail, 'false alarm')}, ${pass} passed, ${inconclusive} inconclusive`;
   return [
     inShort(line(text)),
-    detail(answer({ subject: 'Self-test of the gate', verdict, text })),
+    detail(answer({ subject: 'Gate self-test', verdict, text })),
     documents.map((gate, i) => folded(`Gate ${i + 1}: ${gate.verdict}`, describeGate(gate))),
   ];
 }

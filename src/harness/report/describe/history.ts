@@ -16,17 +16,17 @@ export function describeHistory({ series, warnings }: History): Blocks {
   const [largest, ...others] = series.flatMap(changesIn).sort((a, b) => b.size - a.size);
   const isShort = series.every(({ entries }) => entries.length < LEAST_FOR_CHANGE);
   const nothing = isShort
-    ? `There are too few results to mark a change: that takes ${LEAST_FOR_CHANGE}.`
-    : 'No lasting change was found.';
-  const more = others.length === 0 ? '' : `, and ${countOf(others.length, 'more change')}`;
+    ? `Too few results to detect changes: at least ${LEAST_FOR_CHANGE} are needed.`
+    : 'No sustained changes found.';
+  const more = others.length === 0 ? '' : ` (${countOf(others.length, 'more change')} below)`;
   // Failed requests, stalls and elections are in no trend.
   const failed = series.filter(({ entries }) => entries.at(-1)!.verdict === 'fail').map(({ name }) => name);
-  const alarm = failed.length === 0 ? '' : `The newest result failed (${failed.join(', ')}). `;
+  const alarm = failed.length === 0 ? '' : `The latest result failed (${failed.join(', ')}). `;
   return [
     answer({
       subject: 'History',
       text: alarm + (largest === undefined ? nothing : `${largest.short}${more}.`),
-      about: `${countOf(dates.length, 'result')} from ${dates[0]} to ${dates.at(-1)} UTC. A change shows only after it has lasted for three to five results.`,
+      about: `${countOf(dates.length, 'result')} from ${dates[0]} to ${dates.at(-1)} UTC. A change is reported once it has persisted for three to five results.`,
     }),
     list(warnings.map((text) => ({ mark: 'warning', text }))),
     series.map(describeSeries),
@@ -45,7 +45,7 @@ function describeSeries(series: Series, number: number): Blocks {
   return section(
     series.name,
     list(changesIn(series).map(({ text }) => text)),
-    table({ columns: ['Metric', 'Lowest', 'Median', 'Highest', 'Newest', 'Limit'], rows }),
+    table({ columns: ['Metric', 'Min', 'Median', 'Max', 'Latest', 'Limit'], rows }),
     charts,
     inShort(table(entryTable(entries.slice(-ROWS_ON_TERMINAL)))),
     detail(table(entryTable(entries))),
@@ -62,7 +62,10 @@ function changesIn({ entries, trends }: Series): { size: number; short: string; 
         .filter((fact) => !old.includes(fact))
         .join('; ');
       const short = `${name} changed by ${changeText(after / before)} on ${dateText(entry.startedAt)}`;
-      const text = joined([`${short}, from ${format(before)} to ${format(after)}.`, news && `New then: ${news}.`], ' ');
+      const text = joined(
+        [`${short}, from ${format(before)} to ${format(after)}.`, news && `Changed at the same time: ${news}.`],
+        ' ',
+      );
       return { size: Math.abs(Math.log(after / before)), short, text };
     }),
   );
@@ -83,10 +86,15 @@ function entryTable(entries: readonly HistoryEntry[]): DataTable {
     .toReversed()
     .map((entry) => [
       dateText(entry.startedAt),
-      entry.partial ? 'cut short' : { verdict: entry.verdict },
+      entry.partial ? 'interrupted' : { verdict: entry.verdict },
       entry.version,
       machineOf(entry),
       labelsOf(entry.environment).join(', '),
     ]);
-  return { title: 'Newest first', columns: ['Date', 'Verdict', 'Version', 'Machine', 'Labels'], rows, words: true };
+  return {
+    title: 'Results, latest first',
+    columns: ['Date', 'Verdict', 'Version', 'Host', 'Labels'],
+    rows,
+    words: true,
+  };
 }
