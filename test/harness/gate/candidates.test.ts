@@ -39,7 +39,7 @@ describe('a gate whose candidate', () => {
     [
       'does not start',
       () => `${script('absent', 'echo no $WHAT today >&2; exit 4')} WHAT=luck`,
-      /does not start: .*exit code 4.*no luck/,
+      /failed to start: .*exit code 4.*no luck/,
     ],
     [
       'ends during the load',
@@ -51,7 +51,7 @@ describe('a gate whose candidate', () => {
             return apply.apply(this, args);
           };`,
         ),
-      /ended during the load: .*exit code 5/,
+      /exited during the workload: .*exit code 5/,
     ],
     [
       'forgets writes that it acknowledged',
@@ -96,7 +96,7 @@ describe('a gate whose candidate', () => {
 
 it.each([
   ['can write its data', () => 'bundled data-root=/proc', /cannot create a data directory in \/proc/],
-  ['starts', () => script('broken', 'exit 4'), /the baseline does not start/],
+  ['starts', () => script('broken', 'exit 4'), /the baseline failed to start/],
 ])('a gate exits with 1 if neither side %s', async (_, sideOf, message) => {
   const side = sideOf();
   const { exitCode, stderr } = await runCli(['gate', '--baseline', side, '--candidate', side, ...WRITES]);

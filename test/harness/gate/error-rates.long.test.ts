@@ -66,7 +66,7 @@ describe.each([
 
   it('pass at most 5% at a margin that equals the threshold', async () => {
     const { pass, fail } = await simulate(
-      'Throughput at a single limit',
+      'Throughput at threshold = margin',
       400,
       always('maxRatePerS', 1 / 1.05),
       ONE_LIMIT,

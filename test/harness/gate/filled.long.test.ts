@@ -71,7 +71,7 @@ describeWithPeers(['etcd'], 'a filled database', () => {
     );
     expect(results.map(({ metric }) => metric)).toContain('steady-state.list pods.p50Ms');
     expect(notes[1]).toMatch(/^Not covered: .*--allow-compaction.*memory/);
-    expect(notes.at(-1)).toContain('ignores the thresholds of steady-state');
+    expect(notes.at(-1)).toContain('ignores the thresholds in steady-state');
     expect((await control.range({ key: 'mine', revision: 2 })).count).toBe(1);
     expect((await control.range({ key: '\0', rangeEnd: '\0', countOnly: true })).count).toBe(1);
   });

@@ -156,7 +156,7 @@ it.each<[string, () => [Fault[], Fault[]], string, RegExp]>([
     'two limited sides',
     () => [[limited], [limited]],
     'inconclusive',
-    /bottleneck.*Not covered: .*writes at the highest rate/s,
+    /bottleneck.*Not covered: .*max write throughput/s,
   ],
   ['a slow member', () => [[], [FAULTS['a slow member']!]], 'fail', /slowest member \(m1\)/],
   ['a candidate without syncs', () => [[], [FAULTS['no syncs']!]], 'fail', /is unsafe: it acknowledged 10,000 writes/],
@@ -176,7 +176,7 @@ it.each<[string, () => [Fault[], Fault[]], string, RegExp]>([
   ['an outage of the candidate', () => [[], [outage()]], 'inconclusive', /failed 5000 of 15000/],
   ['a candidate that is twice as fast', () => [[FAULTS['half the throughput']!], [limited]], 'pass', /No regressions/],
   ['a late watch', () => [[], [() => ({ lateWatches: ['3 of 9'] })]], 'fail', /delayed watch events: 3 of 9/],
-  ['an outage of both', () => [[outage()], [outage()]], 'pass', /candidate: 1 time, baseline: 1/],
+  ['an outage of both', () => [[outage()], [outage()]], 'pass', /candidate 1, baseline 1/],
   [
     'a wrong answer during an outage of the baseline',
     () => [[outage()], [vi.fn<Fault>(() => ({})).mockReturnValueOnce({ violations: ['lost'] })]],

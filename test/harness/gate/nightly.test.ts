@@ -40,7 +40,7 @@ describe('a folder of runs', () => {
     const { stdout: json } = await runCli(['report', nights, '--json']);
     const { stdout } = await runCli(['report', saved('history.json', json)]);
     expect(stdout.replace(/<\/?span[^>]*>/g, '')).toMatch(/CPU time per request changed by \+[23]\d.* on 2026-03-15/);
-    expect(stdout).toContain('New then: version &lt;3.9.9&gt;');
+    expect(stdout).toContain('Changed at the same time: version &lt;3.9.9&gt;');
     expect(stdout).toContain('>1 Mar 2026</text>');
     expect(stdout).not.toMatch(/<3\.9|undefined|NaN/);
   });
@@ -48,7 +48,7 @@ describe('a folder of runs', () => {
   it('says so if the newest run failed, although no trend shows it', async () => {
     const failed = saved('failed.json', JSON.stringify(night(21, 100, { verdict: 'fail' })));
     const { stdout } = await runCli(['report', ...files.slice(0, 12), failed, '--format', 'text']);
-    expect(stdout).toMatch(/^The newest result failed \(kubectl-apply-storm\)/);
+    expect(stdout).toMatch(/^The latest result failed \(kubectl-apply-storm\)/);
   });
 
   it('is shown in the same way if its runs are named one by one', async () => {

@@ -28,8 +28,8 @@ describe('the scenarios of a gate', () => {
   it.each([
     [naming('steady-state'), 'needs --allow-fill'],
     [{ ...naming('gate/compaction'), allowFill: true }, '--allow-compaction'],
-    [{ ...naming('gate/lagging-watches'), allowFill: true }, 'stall the writes'],
-    [naming('gate/cluster'), 'starts its own members'],
+    [{ ...naming('gate/lagging-watches'), allowFill: true }, 'stall writes'],
+    [naming('gate/cluster'), 'must start its own members'],
     [naming('leader-loss'), 'cannot run the action "kill-leader"'],
   ])('refuse wish %# on a running cluster', (wishes, message) => {
     expect(() => planGate({ ...WISHES, ...wishes }, RUNNING)).toThrow(message);
@@ -83,10 +83,10 @@ describe('the scenarios of a gate', () => {
       { ...result, metric: 'watchP50Ms', action: 'warn' },
       { ...result, metric: 'writeP50Ms', action: 'fail' },
     ]);
-    expect(covered).toBe('Covered: writes of one client. The database was not filled.');
+    expect(covered).toBe('Covered: single-client writes. The database was not prefilled.');
     expect(missing).toMatch(/lists \(.*--allow-fill.*compaction.*memory/);
     expect(missing).not.toContain('watch delivery');
-    expect(warnOnly).toMatch(/^Measured, but can only warn: [^;]*watch delivery[^;]*$/);
+    expect(warnOnly).toMatch(/^Warn-only: [^;]*watch delivery[^;]*$/);
   });
 
   it('share one CPU for the cost of a write, if the sides are started here and the machine can pin', () => {
@@ -163,7 +163,11 @@ describe('a bad file is refused with its line, before a side starts', () => {
 
   it.each([
     ['--rules', 'metrics:\n  writeP50Ms: {}\n  cpu:\n    action: warn', ':4: metrics: unknown key "cpu"'],
-    ['--rules', 'metrics:\n  steady-state.get pod.p50Ms: {}', ':3: "steady-state.get pod.p50Ms" names no request'],
+    [
+      '--rules',
+      'metrics:\n  steady-state.get pod.p50Ms: {}',
+      ':3: unknown request type in "steady-state.get pod.p50Ms"',
+    ],
     ['--accepted', 'accepted:\n  - metric: listP50Ms\n    upTo: much', ':4: accepted.0.upTo'],
     ['--profile', `${profile}surces: []`, ':5: unknown key "surces"'],
     [

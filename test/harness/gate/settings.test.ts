@@ -51,13 +51,13 @@ describe('a side of a gate', () => {
   it.each([
     ['', "must start with an etcd binary, a version, 'bundled' or host:port"],
     ['--snapshot-count=100', 'must start with'],
-    ['3.6', 'write all three numbers, such as 3.6.16'],
-    ['etcd member=3', "unknown word 'member=3'"],
+    ['3.6', 'include the patch number, such as 3.6.16'],
+    ['etcd member=3', "unknown setting 'member=3'"],
     ['GOMAXPROCS=2 etcd', 'put environment variables after the program'],
     ['etcd members=0', 'not a whole number from 1 to 9'],
-    ['etcd disk-model=gp3', "disk-model needs 'bundled'"],
-    ['etcd data-root=/no/such/folder', 'is not an existing folder'],
-    ['10.0.0.1:2379 --snapshot-count=100', 'has no effect on endpoints'],
+    ['etcd disk-model=gp3', 'disk-model only works with the bundled server'],
+    ['etcd data-root=/no/such/folder', 'is not an existing directory'],
+    ['10.0.0.1:2379 --snapshot-count=100', 'is not supported for a running cluster'],
   ])('refuses %j', (text, message) => {
     expect(() => side(text)).toThrow(message);
   });
@@ -97,7 +97,7 @@ describe('the rules of a gate', () => {
     [{ schemaVersion: 1, metrics: { writeP50Ms: { limit: '5%' } } }, 'unknown key "limit"'],
     [
       { schemaVersion: 1, metrics: { writeP50Ms: { smallestEffect: '5%', margin: '4%' } } },
-      'margin: it is below smallestEffect',
+      'margin: must not be less than smallestEffect',
     ],
     ['text', 'gate.yaml: '],
   ])('refuse %j', (data, message) => {
@@ -108,9 +108,7 @@ describe('the rules of a gate', () => {
 describe('docs/gate.md', () => {
   it('lists every metric with its limits and action', () => {
     const text = readFileSync(new URL('../../../docs/gate.md', import.meta.url), 'utf8');
-    const rows = [
-      ...text.matchAll(/^\| `(\w+)` .*\| (\d+) % +\| (\d+) %(?:, only (warn)s|, (off) by default)? +\|$/gm),
-    ];
+    const rows = [...text.matchAll(/^\| `(\w+)` .*\| (\d+)% +\| (\d+)%(?:, (warn)-only|, (off) by default)? +\|$/gm)];
     const listed = rows.map(([, metric, percent, margin, warn, off]) => ({
       metric,
       smallestEffect: Number(percent) / 100,
@@ -143,7 +141,9 @@ describe('accepted regressions', () => {
 
   it('are named in the result', () => {
     const { notes } = acceptRegressions(defaultRules(), accepted('2026-12-31'), 'accepted.yaml', '2026-12-17');
-    expect(notes).toEqual(['cpuMsPerWrite may be worse by 15% until 2026-12-31: checksums (3f2a9c1)']);
+    expect(notes).toEqual([
+      'A regression of up to 15% in cpuMsPerWrite is accepted until 2026-12-31: checksums (3f2a9c1)',
+    ]);
   });
 
   it('need a reason, a commit and a day', () => {
@@ -155,8 +155,8 @@ describe('accepted regressions', () => {
         'a.yaml',
         '2026-12-17',
       );
-    expect(() => parse({ commit: 'HEAD' })).toThrow('write a commit as');
-    expect(() => parse({ until: 'never' })).toThrow('write a day such as');
+    expect(() => parse({ commit: 'HEAD' })).toThrow('must be a quoted commit hash');
+    expect(() => parse({ until: 'never' })).toThrow('must be a date such as');
     expect(() => parse({ reason: '' })).toThrow('accepted.0.reason');
   });
 });

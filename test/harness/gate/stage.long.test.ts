@@ -33,7 +33,7 @@ describeWithPeers(['etcd'], 'a round', () => {
     const sure = Object.keys(STAGE_METRICS).filter((metric) => metric !== 'expiryWaitMs');
     expect(Object.keys(rounds![0]!.candidate)).toEqual(expect.arrayContaining(sure));
     expect([verdict, rounds!.length, rounds![0]!.series.baseline.longestMs.length]).toEqual(['inconclusive', 1, 12]);
-    expect(await render(result, 'html')).toMatch(/Longest wait of a request, over time[^]*Memory over time/);
+    expect(await render(result, 'html')).toMatch(/Max request latency over time[^]*Resident memory over time/);
   });
 
   it('says that memory was not compared with a program that has no profiler', async () => {

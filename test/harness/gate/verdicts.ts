@@ -60,7 +60,7 @@ export function itKeepsBadEvidence(faults: string[], gaps: string[], commandFor:
     ));
 
   it.each([
-    ['pass', 0, [], /^\W*PASS.*(not worse|No regressions)/],
+    ['pass', 0, [], /^\W*PASS.*No regressions/],
     ['fail', 99, [faults[0]!, gaps[0]!], /^\W*FAIL.*(is worse|regressed)/],
     ['inconclusive', 3, [gaps[0]!], /^\W*INCONCLUSIVE/],
   ])('says %s in its exit code, JSON, headline and page', async (verdict, code, faults, headline) => {

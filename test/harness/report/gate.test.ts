@@ -3,6 +3,8 @@ import { parse } from 'yaml';
 import { acceptRegressions } from '../../../src/harness/gate/rules.ts';
 import { decide } from '../../../src/harness/judge/gate/decide.ts';
 import { acceptedFile } from '../../../src/harness/report/describe/gate-cause.ts';
+import { flameChart } from '../../../src/harness/report/charts/flame.ts';
+import { growthOf, type Stack } from '../../../src/harness/judge/gate/growth.ts';
 import { historyLine, type GateDocument } from '../../../src/harness/results/gate.ts';
 import { render, renderJUnit } from '../../../src/harness/report/index.ts';
 import { wordedDecision } from '../../../src/harness/assemble/gate.ts';
@@ -58,7 +60,7 @@ describe('the result of a gate', () => {
     } as const;
     const gate = documentOf(pairsOf(40, 1.2), { explanation });
     expect((await render(gate, 'text', PLAIN)).replaceAll(/\s+/g, ' ')).toContain(
-      `1. ${name} from 10 µs to 30 µs, called by mvcc.Put ← txn.put go tool pprof -diff_base 'my runs/a.pprof' b.pprof`,
+      `1. ${name} 10 µs → 30 µs, called by mvcc.Put ← txn.put go tool pprof -diff_base 'my runs/a.pprof' b.pprof`,
     );
     expect(await markdownOf(gate)).toContain('called by mvcc.Put');
     const page = await render(gate, 'html');
@@ -82,7 +84,7 @@ describe('the result of a gate', () => {
   it('asks for more time if nothing can be decided', async () => {
     const text = await render(documentOf(pairsOf(2, 1)), 'text', PLAIN);
     expect(text).toMatch(/^\? INCONCLUSIVE {2}Too few pairs/);
-    expect(text).toContain('Deciding needs about 4 more pairs (8 min). Rerun with --time-budget 24m');
+    expect(text).toContain('A verdict needs about 4 more pairs (8 min). Rerun with --time-budget 24m');
     expect(text).toContain('too few pairs');
   });
 
@@ -99,19 +101,19 @@ describe('the result of a gate', () => {
     }));
     const markdown = await markdownOf(documentOf(pairs));
     expect(markdown).toContain(`Inconclusive: ${headline}`);
-    expect(markdown).toContain('varied by 34.5% over 20 pairs. A pass must rule out +10%.');
+    expect(markdown).toContain('varied by 34.5% over 20 pairs. To pass, it must be shown to be within +10%.');
   });
 
   it('says what a pass has ruled out', async () => {
-    expect(await markdownOf(documentOf(pairsOf(12, 1)))).not.toContain('only shown');
+    expect(await markdownOf(documentOf(pairsOf(12, 1)))).not.toContain('is not ruled out');
     expect(await markdownOf(documentOf([...pairsOf(3, 0.95), ...pairsOf(3, 1.05)]))).toContain(
-      'CPU time per write is only shown to be within +10%.',
+      'CPU time per write is within +10%, but a smaller regression is not ruled out.',
     );
   });
 
   it('names the flag, and no git bisect, if the sides are the same program', async () => {
     const markdown = await markdownOf(documentOf(pairsOf(12, 1.2), { changes: ['--backend-batch-limit'] }));
-    expect(markdown).toContain('The sides differ only in --backend-batch-limit: undo that change');
+    expect(markdown).toContain('The only difference is --backend-batch-limit. Revert it');
     expect(markdown).not.toContain('bisect');
   });
 
@@ -127,7 +129,7 @@ describe('the result of a gate', () => {
 
   it('says in how many pairs a regression showed, if its typical change is none', async () => {
     const text = await render(documentOf([...pairsOf(41, 1), ...pairsOf(9, 10)]), 'text', PLAIN);
-    expect(text.replaceAll(/\s+/g, ' ')).toMatch(/FAIL .*CPU time per write.* up to 10\.1 × worse in 9 of 50 pairs/);
+    expect(text.replaceAll(/\s+/g, ' ')).toMatch(/FAIL .*CPU time per write.* up to 10\.1× worse in 9 of 50 pairs/);
   });
 
   it('names the reason why a candidate was not measured', async () => {
@@ -158,6 +160,40 @@ describe('the result of a gate', () => {
   });
 });
 
+describe('the flame graph', () => {
+  const stack = (path: string, samples: number): Stack => ({
+    functions: path.split(' ').map((name) => (name.includes('.') ? name : `go.etcd.io/etcd/server/v3/mvcc.${name}`)),
+    cost: samples,
+    samples,
+  });
+  function changesIn(baseline: Stack[], candidate: Stack[]): Record<string, unknown> {
+    const { frames, functions } = growthOf('allocations', { baseline, candidate });
+    const { rows } = flameChart(frames, 'allocated bytes', functions)!.table;
+    return Object.fromEntries(rows.map((row) => [row[0] as string, row[3]]));
+  }
+
+  it('does not show replaced code as new if its caller did not grow', () => {
+    const baseline = [stack('serve range proto.Unmarshal', 2_000)];
+    expect(changesIn(baseline, [stack('serve range decode alloc', 2_030)])).toEqual({
+      'mvcc.serve': 'no clear change',
+      'mvcc.range': 'no clear change',
+      'mvcc.decode': 'possibly renamed or moved',
+      'mvcc.alloc': 'possibly renamed or moved',
+    });
+  });
+
+  it('shows added work as new, also under a caller whose growth is within the noise', () => {
+    const usual = [stack('serve range', 300), stack('apply put', 9_000)];
+    const added = [stack('serve range check fmt.Sprintf', 300), stack('apply put hash', 200)];
+    expect(changesIn(usual, [...usual, ...added])).toMatchObject({
+      'mvcc.check': 'new',
+      'fmt.Sprintf': 'new',
+      'mvcc.put': 'no clear change',
+      'mvcc.hash': 'new',
+    });
+  });
+});
+
 describe('the summary of a gate', () => {
   const USUAL = {
     writeP50Ms: 1,
@@ -185,7 +221,17 @@ describe('the summary of a gate', () => {
 
   it('reports an outlier on a pass', async () => {
     const text = await summaryOf(documentOf(pairsWith(30, (i) => ({ readP50Ms: i === 3 ? 5 : 0.5 }))));
-    expect(text).toMatch(/^✓ PASS.* ! Read latency p50 was up to 10 × worse in 1 of 30 pairs\./);
+    expect(text).toMatch(/^✓ PASS.* ! Read latency p50 was up to 10× worse in 1 of 30 pairs\./);
+  });
+
+  it('says which value a change is relative to if the baseline is below the noise floor', async () => {
+    const pairs = pairsWith(10, () => ({ slowWriteShare: 0.03 })).map((one) => ({
+      ...one,
+      baseline: { ...USUAL, slowWriteShare: 0.001 },
+    }));
+    const text = await summaryOf(documentOf(pairs));
+    expect(text).toContain('Slow writes (tail) regressed from 0.1% to 3% of requests.');
+    expect(text).toContain('+500% is relative to the noise floor (0.5%), not to the baseline (0.1%).');
   });
 
   it('names the warnings that its table has no room for', async () => {

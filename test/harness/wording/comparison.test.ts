@@ -22,8 +22,10 @@ const target =
 it('tells the change of each figure, and the error rates of so few pairs', () => {
   const { responseMs } = RUN.total;
   const slower = inPairs(same, total({ responseMs: { ...responseMs, p99: 1.5 * responseMs.p99! } }));
-  expect(texts(slower)).toContain('Response time p99: 1.5 × the baseline (1.5 to 1.5), worse by more than 10%.');
-  expect(texts(slower)).toContain('6 pairs, the error rate is at most 4.69%');
+  expect(texts(slower)).toContain('Latency p99 regressed by more than 10%: +50% (+50% to +50%).');
+  expect(slower.reasons.find(({ verdict }) => verdict === 'fail')?.change?.name).toBe('Response time p99');
+  expect(slower.figures.map(({ name }) => name)).toContain('Requests per second');
+  expect(texts(slower)).toContain('6 pairs, the latency and throughput tests have a false alarm rate of at most 4.69%');
   expect(slower.errorRates).toEqual({ falseAlarms: 3 / 64, missed: 0.05 });
   expect(slower).not.toHaveProperty('notes');
 });
@@ -38,33 +40,33 @@ const snapshot = { sizeBytes: 1024, revision: 7, hash: 'ab', ...times };
 
 it.each<[string, Change]>([
   [
-    `processor: ${RUN.environment.cpu} and Other`,
+    `CPU model: ${RUN.environment.cpu} vs. Other`,
     (run) => ({ ...run, environment: { ...run.environment, cpu: 'Other' } }),
   ],
-  ['disk model: unknown and gp3', target({ diskModel: 'gp3' })],
-  ['use of TLS: none and TLS', target({ tls: true })],
-  ['round trip of the links: none and 40 ms', target({ links: { rttMs: 40 } })],
-  ['backup: none and 1 KiB at revision 7 (hash ab)', target({ snapshot })],
-  ['cluster: the default and 300 nodes', (run) => ({ ...run, cluster: { nodes: 300 } })],
-  ['duration: 3 s and 4 s', (run) => ({ ...run, durationS: 4 })],
+  ['disk model: unknown vs. gp3', target({ diskModel: 'gp3' })],
+  ['TLS: off vs. on', target({ tls: true })],
+  ['peer RTT: none vs. 40 ms', target({ links: { rttMs: 40 } })],
+  ['backup: none vs. 1 KiB at revision 7 (hash ab)', target({ snapshot })],
+  ['cluster: default vs. 300 nodes', (run) => ({ ...run, cluster: { nodes: 300 } })],
+  ['duration: 3 s vs. 4 s', (run) => ({ ...run, durationS: 4 })],
 ])('names a difference in the %s', (difference, change) => {
-  expect(texts(inPairs(same, change))).toBe(`The runs differ in the ${difference}.`);
+  expect(texts(inPairs(same, change))).toBe(`The runs differ in ${difference}.`);
 });
 
 it('names the slow member, also if it is no regression', () => {
   const slow: Change = (run) => member(70)(member(1)(run));
   expect(inPairs(same, slow).reasons[0]!.text).toMatch(/of m2: .*candidate 6 of 6, baseline 0 of 6/);
-  expect(inPairs(slow, slow).reasons[0]!.text).toMatch(/^As in the baseline: .*of m2/);
+  expect(inPairs(slow, slow).reasons[0]!.text).toMatch(/^Not counted as a regression: .*of m2/);
 });
 
 it('says which earlier runs counted, and by how much the newest differs', () => {
   const history = [...NIGHTS.map((_, i) => night(i + 1, 100)), night(21, 100, { partial: true })];
   const { baseline, notes, reasons } = historyComparison(compareWithHistory(history, night(22, 150)));
   expect(baseline).toMatch(/^20 earlier runs since 1 March 2026/);
-  expect(notes).toEqual([expect.stringMatching(/^Left out: 1 run /)]);
+  expect(notes).toEqual([expect.stringMatching(/^Excluded 1 run /)]);
   expect(reasons.find(({ verdict }) => verdict === 'fail')).toEqual({
     verdict: 'fail',
-    text: 'CPU time per request: 150 µs; 20 earlier runs had 100 µs to 100 µs. That is worse than their spread explains.',
+    text: 'CPU time per request was 150 µs (20 earlier runs: 100 µs to 100 µs). The regression is larger than the run-to-run variation.',
     change: { name: 'CPU time per request', ratio: 1.5 },
   });
 });
@@ -72,8 +74,8 @@ it('says which earlier runs counted, and by how much the newest differs', () => 
 it('tells the speed and the noise of the machine', () => {
   const notes = [1.4, 0.7].map((slowdown) => ({ id: 'other-speed', slowdown }) as const);
   const { notes: said } = historyComparison({ ...compareWithHistory(NIGHTS, night(21)), notes });
-  expect(said!.join()).toMatch(/1\.40 times as slow.*1\.43 times as fast/);
-  expect(noiseText({ id: 'drift', beforeMs: 1.6, afterMs: 1 })).toContain('1.6 ms before the run, and 1 ms after');
+  expect(said!.join()).toMatch(/1\.40× slower.*1\.43× faster/);
+  expect(noiseText({ id: 'drift', beforeMs: 1.6, afterMs: 1 })).toContain('1.6 ms before the run and 1 ms after');
 });
 
 it('escapes names from the runs in every form', async () => {
@@ -91,13 +93,13 @@ const LIMITED = {
 
 it('takes no side in an inconclusive comparison, and marks what is over a limit', async () => {
   const text = await render(compare(night(1), night(2, 50, { profile: LIMITED })), 'text');
-  expect(text).toMatch(/^\? INCONCLUSIVE +These runs do not show whether the candidate is better or worse/);
-  expect(text).toMatch(/Response time p99 +! .* 1 ms\n/);
+  expect(text).toMatch(/^\? INCONCLUSIVE +These runs cannot confirm or rule out a regression/);
+  expect(text).toMatch(/Latency p99 +! .* 1 ms\n/);
 });
 
 it('marks the limit and inconclusive runs in a trend, and says how many results it needs', async () => {
   const history = historyOf([...NIGHTS.slice(0, 5), night(6, 100, { profile: LIMITED, verdict: 'inconclusive' })]);
   const page = await render(history, 'html');
-  for (const text of ['that takes 9', 'limit of <span', 'the result was inconclusive', '>?</text>'])
+  for (const text of ['at least 9 are needed', 'limit (<span', '<span>inconclusive</span></li>', '>?</text>'])
     expect(page).toContain(text);
 });

@@ -16,10 +16,14 @@ function undecided(length: number) {
 
 it('names the noise of an undecided metric and of the disk, and stores no codes', () => {
   const { results, disk } = undecided(10);
-  expect(disk).toEqual({ verdict: 'inconclusive', moved: 0.5, text: 'The disk was noisy: a sync took 2 ms to 3 ms.' });
-  expect(results[0]!.text).toMatch(/, undecided after 10 pairs that vary by 84.8%\.$/);
+  expect(disk).toEqual({
+    verdict: 'inconclusive',
+    moved: 0.5,
+    text: 'Disk latency was noisy: fsync took 2 ms to 3 ms.',
+  });
+  expect(results[0]!.text).toMatch(/ is inconclusive: .* varied by 84.8% over 10 pairs\.$/);
   expect(Object.keys(results[0]!).filter((key) => key === 'id' || key === 'doubt')).toEqual([]);
-  expect(undecided(9).disk.text).toMatch(/^9 disk probes are too few/);
+  expect(undecided(9).disk.text).toMatch(/^Too few samples \(9\)/);
 });
 
 it.each<[NextStep, RegExp]>([

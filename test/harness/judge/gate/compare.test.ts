@@ -44,7 +44,7 @@ describe('compare', () => {
   ])('decides from %i pairs, and tells its error rate', (count, falseAlarms) => {
     const { verdict, reasons } = compare(...pairs(1.2, count));
     expect(verdict).toBe('fail');
-    const p99 = { name: 'Response time p99', smallestEffect: 0.1 };
+    const p99 = { name: 'Latency p99', smallestEffect: 0.1 };
     expect(reasons[1]).toMatchObject({
       id: 'ratio',
       verdict: 'fail',
@@ -103,7 +103,7 @@ describe('compare', () => {
     const { verdict, reasons } = compare(...runs);
     expect(verdict).toBe('inconclusive');
     expect(reasons).toMatchObject([
-      { id: 'differs', condition: 'processor', values: [base.environment.cpu, 'Other CPU'] },
+      { id: 'differs', condition: 'CPU model', values: [base.environment.cpu, 'Other CPU'] },
       { id: 'differs', condition: 'kernel', values: [base.environment.kernel, 'Linux 9'] },
     ]);
   });
