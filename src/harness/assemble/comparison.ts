@@ -1,4 +1,4 @@
-/** Makes the stored comparison of runs from what was judged. */
+/** Builds the stored comparison document from the judge's result. */
 import type { ComparedRuns, PairNote, PairReason } from '../judge/gate/compare.ts';
 import type { NightNote, NightReason } from '../judge/gate/newest.ts';
 import { comparedFigures } from '../judge/gate/run-figures.ts';

@@ -1,4 +1,4 @@
-/** Makes the stored verdict, results and notes of a gate from its decision. */
+/** Builds the stored verdict, results and notes of a gate from its decision. */
 import type { Decision } from '../judge/gate/decide.ts';
 import { metricOf } from '../judge/gate/metrics.ts';
 import type { GateDocument, MetricResult } from '../results/gate.ts';
@@ -6,7 +6,7 @@ import { diskText, metricText, wordedFault } from '../wording/gate.ts';
 
 type WordedDecision = Pick<GateDocument, 'verdict' | 'results' | 'disk' | 'notes'>;
 
-/** A fault that counts against the candidate becomes a result, and any other a note. */
+/** Faults that count against the candidate become results. Other faults become notes. */
 export function wordedDecision({ verdict, results, faults, disk }: Decision, pairs: number): WordedDecision {
   const texts = faults.map(wordedFault);
   const notes = texts.filter((one) => one.verdict === 'pass').map(({ text }) => text);

@@ -6,18 +6,21 @@ import { splitFlag } from './command-line.ts';
 
 const BISECT = { good: 0, bad: 1, skip: 125, abort: 128 } as const;
 
-/** A candidate that does not start, or crashes, says nothing about the regression. */
+/** Skips the commit if the candidate fails to start or crashes, because that says nothing about the regression. */
 export function bisectCodeOf({ verdict, results }: Pick<GateDocument, 'verdict' | 'results'>): number {
   if (verdict === 'pass') return BISECT.good;
   return failedMetrics(results).length > 0 ? BISECT.bad : BISECT.skip;
 }
 
-/** Git would take the usual codes of errors for a bad commit. Only a candidate that does not run can differ in the next one. */
+/**
+ * Git would read the usual error codes as a bad commit. A broken candidate is skipped, and any other error aborts, because the
+ * next commit would hit it too.
+ */
 export function bisectCodeOfError(error: unknown, exitCode: number): number {
   return error instanceof CandidateError ? BISECT.skip : Math.max(exitCode, BISECT.abort);
 }
 
-/** From the words of a call with its settings. They are not parsed, because the error may be that they cannot be. */
+/** Looks for `--bisect` in the raw arguments, because the error being handled may be a parse error. */
 export function isBisecting(words: readonly string[]): boolean {
   const flags = words.map(splitFlag);
   const at = flags.findLastIndex(({ flag }) => flag === '--bisect');

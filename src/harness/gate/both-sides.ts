@@ -1,4 +1,4 @@
-/** The two sides of a gate while they run: starts them, sends them slices, and says which of them has failed. */
+/** Manages the running baseline and candidate: starts them, sends them slices of a workload, and attributes failures to a side. */
 import { dirname } from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import { errorMessage } from '../../common/base/errors.ts';
@@ -23,14 +23,14 @@ import type { GatePlan } from './scenarios.ts';
 
 export interface SideOptions extends Readonly<Record<Side, TargetSpec>> {
   readonly plan: GatePlan;
-  /** For each side. */
+  /** Number of load generators per side. */
   readonly generators?: number;
   readonly allowKubernetes: boolean;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
 
-/** Ends a pair or a round. */
+/** A fault on one side that aborts the current pair or round. */
 export class SideFailure extends Error {
   readonly fault: SideFault;
 
@@ -40,29 +40,29 @@ export class SideFailure extends Error {
   }
 }
 
-/** Throws any other error. */
+/** Extracts the side failures from an error, and rethrows any other error. */
 export function sideFailuresOf(error: unknown): SideFailure[] {
   if (error instanceof SideFailure) return [error];
   if (error instanceof AggregateError) return error.errors.flatMap(sideFailuresOf);
   throw error;
 }
 
-/** What a gate has learned about its sides, besides their figures. */
+/** Collects everything that the gate learns about the two sides, apart from metrics. */
 export class SideLog {
   readonly versions: Partial<Record<Side, string>> = {};
   readonly snapshots: Partial<Record<Side, Snapshot>> = {};
-  /** What must be done by hand, such as deleting keys. */
+  /** Warnings for the user, such as keys that must be deleted manually. */
   readonly warnings: string[] = [];
   readonly faults: SideFault[] = [];
-  /** Members that report nothing about their disk. */
+  /** Members that expose no disk metrics. */
   readonly unseen = new Set<string>();
 }
 
-/** Is called before a load, and gives what watches the side from the start of that load on. */
+/** Called before a workload runs. Returns a function that starts observing the side at the workload's start time. */
 export type ObserverOf = (target: SliceTarget, side: Side) => Promise<(startMs: number) => Observer>;
 
 export class BothSides {
-  /** The first side is started, prepared and sent its load a moment before the other. */
+  /** The first side is started, prepared and loaded slightly before the second. */
   order: readonly Side[];
   private readonly options: SideOptions;
   private readonly log: SideLog;
@@ -79,7 +79,7 @@ export class BothSides {
     return this.running.get(side)!;
   }
 
-  /** At the same time. If both sides fail, both failures are thrown. */
+  /** Runs `action` on both sides concurrently. If both fail, the thrown error holds both failures. */
   async each<T>(action: (side: Side) => Promise<T>): Promise<Record<Side, T>> {
     const { signal } = this.options;
     signal.throwIfAborted();
@@ -91,9 +91,9 @@ export class BothSides {
     return { baseline: of('baseline'), candidate: of('candidate') };
   }
 
-  /** Starts the sides that are not open, or connects to them. */
+  /** Starts or connects to each side that is not open yet. */
   async open(): Promise<void> {
-    // One after the other, so that neither is timed beside the other.
+    // Time the backups sequentially, so that neither side disturbs the other.
     for (const side of SIDES) await this.timeBackup(side);
     await this.each((side) => this.openSide(side));
   }
@@ -132,7 +132,10 @@ export class BothSides {
     return baseline && candidate;
   }
 
-  /** Counts the faults of a slice, and throws SideFailure if its figures are useless. If it `isKept`, failed requests only count. */
+  /**
+   * Records the faults of a slice, and throws SideFailure if its metrics are unusable. With `isKept`, failed requests are only
+   * recorded.
+   */
   check(side: Side, slice: Slice, { isKept = false } = {}): Slice {
     this.options.signal.throwIfAborted();
     const found = faultOfAnswers(slice);
@@ -144,12 +147,12 @@ export class BothSides {
       const calls = [walFsync, backendCommit].flatMap((times) => (times ? latencyOfBuckets(times) : []));
       faults.push(...faultsOfMember(name, calls, values.leaderChanges));
     }
-    // All members see the same election, so each kind counts once.
+    // All members see the same election, so count each type of fault once.
     this.log.faults.push(...new Map(faults.map((one) => [one.kind, { ...one, side }])).values());
     return slice;
   }
 
-  /** Throws SideFailure if the candidate has left out syncs that the baseline made. */
+  /** Throws SideFailure if the candidate skipped WAL fsyncs that the baseline performed. */
   checkSyncs({ baseline, candidate }: Readonly<Record<Side, Slice>>, profile: Profile): void {
     const fault = faultOfSyncs(syncsOf(baseline, profile), syncsOf(candidate, profile));
     if (fault !== undefined) throw new SideFailure('candidate', fault);
@@ -168,7 +171,10 @@ export class BothSides {
     }
   }
 
-  /** Undefined if the sides have different folders: these can be on two disks, whose difference is then the question. */
+  /**
+   * Returns a directory on the disk that both sides use. Undefined if their data roots differ, because the disks may then be the
+   * change under test.
+   */
   sharedFolder(): string | undefined {
     const { baseline, candidate } = this.options;
     if (baseline.kind === 'endpoints' || candidate.kind === 'endpoints') return undefined;
@@ -176,7 +182,7 @@ export class BothSides {
     return dataDir === undefined || baseline.dataRoot !== candidate.dataRoot ? undefined : dirname(dataDir);
   }
 
-  /** Once for each side that begins with a backup. */
+  /** Times the restore and maintenance of the backup, once per side. */
   private async timeBackup(side: Side): Promise<void> {
     const { [side]: spec, plan } = this.options;
     if (plan.backup === undefined || spec.kind === 'endpoints') return;

@@ -1,4 +1,4 @@
-/** What a gate has covered, and what it has not. */
+/** Reports what a gate did and did not cover. */
 import type { MetricResult } from '../results/gate.ts';
 import {
   isAllocation,
@@ -12,13 +12,13 @@ import {
 import { formatBytes } from '../results/run/index.ts';
 import type { GatePlan, Scenario } from './scenarios.ts';
 
-/** A part of the plan, and which metrics measure it. */
+/** A part of the gate's plan, and the metrics that measure it. */
 interface Subject {
   readonly text: string;
   readonly includes: (metric: MetricName) => boolean;
 }
 
-/** Lists what can fail the gate, what was not measured, and what was measured but can only warn. */
+/** Lists what can fail the gate, what was not measured, and what is warn-only. */
 export function coverageNotes(
   plan: GatePlan,
   scenarioOf: ReadonlyMap<MetricName, Scenario>,

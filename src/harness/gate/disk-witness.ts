@@ -1,20 +1,20 @@
-/** Measures the disk between the loads, to tell whether it kept its speed. */
+/** Samples fsync latency between workloads, to tell whether the disk was stable. */
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
 import { median } from '../results/stats/index.ts';
 
-/** As many bytes as etcd writes for a typical Kubernetes object. */
+/** The size of a WAL record for a typical Kubernetes object. */
 const RECORD_BYTES = 2_300;
 const MOST_SYNCS = 20;
-/** On a slow disk a probe ends after this time. */
+/** Caps the sampling time on a slow disk. */
 const MOST_MS = 150;
 
-/** The median time of a write with its sync, now. Leaves a small file, which must be deleted with `folder`. */
+/** Measures the median latency of a write plus fsync. Leaves a small file in `folder`, which the caller must delete. */
 export async function syncMs(clock: Clock, folder: string): Promise<number> {
   const file = await open(join(folder, 'witness'), 'w', 0o600);
   try {
-    // Written before, so that the syncs do not have to allocate space.
+    // Preallocate the file, so that the timed fsyncs do not allocate space.
     await file.write(Buffer.alloc(MOST_SYNCS * RECORD_BYTES));
     await file.sync();
     const record = Buffer.alloc(RECORD_BYTES, 1);

@@ -1,4 +1,4 @@
-/** After a fail: sends the scenario of the worst metric once more, with etcd's profiler, to see where the candidate spends more. */
+/** Explains a failed gate: reruns the worst metric's scenario under etcd's profiler to find where the candidate spends more. */
 import { mapDefined } from '../../common/base/defined.ts';
 import { errorMessage, OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
@@ -15,25 +15,25 @@ import type { RoundMeter } from './rounds.ts';
 import type { GatePlan, Scenario } from './scenarios.ts';
 import { LOADED_SHARE, takesTurns } from './turns.ts';
 
-/** Besides the load of a round. */
+/** Time limit for profiling, not counting the duration of a cluster round. */
 const MOST_EXPLAIN_S = 45;
-/** For each side. Go takes 100 samples in a second of CPU time, so a function with a twentieth of it stands out. */
+/** Load duration per side. Go takes 100 samples per CPU second, so a function that uses 5% stands out. */
 const LOADED_S = 10;
-/** Assumed: longer than the compaction of the default database. Beside watches that lag, a longer load would be another one. */
+/** Assumed: longer than compacting the default database takes. With slow watchers, a longer run would be a different workload. */
 const BRIEFLY_LOADED_S = 4;
 
 export interface Explained {
   readonly explanation: Explanation;
-  /** For `go tool pprof`. */
+  /** Raw profiles for `go tool pprof`. */
   readonly files?: Readonly<Record<Side, Uint8Array>>;
 }
 
 export interface ExplainOptions extends PairOptions {
-  /** The user has asked for it, so a running cluster is profiled too. */
+  /** True if the user passed `--explain`, which also allows profiling a running cluster. */
   readonly isExplainAsked: boolean;
 }
 
-/** Is called before a load, and its result after it. `isLoaded` turns false when the load has ended. */
+/** Called before a workload. The returned function is called after it. `isLoaded` returns false once the workload has ended. */
 type Recorder = (member: Profiled, startMs: number, isLoaded: () => boolean) => () => Promise<Recordings>;
 
 export function mostExplainS(metric: MetricName, { stage }: GatePlan): number {
@@ -61,13 +61,13 @@ export function explainPairs(
   });
 }
 
-/** The members of the stage never hold a backup. Their heaps were profiled after each round. */
+/** Profiles a cluster metric. Cluster members never hold a backup, and their heaps were already profiled after each round. */
 export function explainRounds(metric: MetricName, meter: RoundMeter, options: ExplainOptions): Promise<Explained> {
   return explained(metric, { ...options, plan: { ...options.plan, backup: undefined } }, async () => {
     const { heaps, stage } = meter;
     if (isMemory(metric)) return ofMemory({ baseline: memoryIn(heaps.baseline), candidate: memoryIn(heaps.candidate) });
     const seconds = (stage.profile.warmup + measuredMs(stage.profile)) / 1_000;
-    // The sides are idle for most of the time, so the time of a request does not tell how much a function must have grown.
+    // The clusters are mostly idle, so request latency does not say how much a function must have grown.
     return ofTime(await record((observerOf) => meter.repeat(observerOf), timeRecorder(seconds), options), 0);
   });
 }
@@ -77,7 +77,7 @@ interface Found {
   readonly recorded: Readonly<Record<Side, Recordings>>;
 }
 
-/** Never throws: what goes wrong here must not change the verdict. */
+/** Runs `find`, and turns any error into a skipped explanation, because profiling must not change the verdict. */
 async function explained(metric: MetricName, options: ExplainOptions, find: () => Promise<Found>): Promise<Explained> {
   const skipped = SIDES.map((side) => obstacleOf(side, options)).find((text) => text !== undefined);
   if (skipped !== undefined) return { explanation: { metric, skipped } };
@@ -101,7 +101,7 @@ function obstacleOf(side: Side, { plan, isExplainAsked, ...sides }: ExplainOptio
   if (spec.kind === 'bundled') return `the ${side} is the bundled server, which has no profiler`;
   if (spec.kind === 'endpoints')
     return isExplainAsked ? undefined : 'a running cluster is profiled only with --explain';
-  // The profiler answers wherever clients are served.
+  // etcd serves the profiler on all client URLs.
   const listens = spec.flags?.some((flag) => /^--?(listen-client|config-file)/.test(flag));
   return listens ? `the ${side} may use custom client URLs, and the profiler must only listen on loopback` : undefined;
 }
@@ -110,7 +110,7 @@ interface Recorded extends Pick<Found, 'recorded'> {
   readonly slices: Readonly<Record<Side, Slice>>;
 }
 
-/** Profiles the leader of each side while `send` repeats a load. */
+/** Profiles each side's leader while `send` repeats a workload. */
 async function record(
   send: (observerOf: ObserverOf) => Promise<Record<Side, Slice>>,
   recorder: Recorder,
@@ -139,7 +139,7 @@ function timeRecorder(seconds: number): Recorder {
   return (member, startMs, isLoaded) => {
     const started = pause(member.clock, Math.max(0, startMs - member.clock.nowMs()));
     const timed = started.then(() => recordTime(member, Math.ceil(seconds), isLoaded));
-    // If the slice fails, nobody waits for it.
+    // Avoid an unhandled rejection: if the slice fails, nothing awaits this promise.
     timed.catch(() => undefined);
     return () => timed;
   };
@@ -149,7 +149,7 @@ function ofMemory(recorded: Found['recorded']): Found {
   return { recorded, growth: memoryGrowth(stacksIn(recorded, () => 1)) };
 }
 
-/** As if both sides had answered as many requests as the candidate. */
+/** Compares allocations, with the baseline scaled to the candidate's request count. */
 function ofAllocations({ recorded, slices }: Recorded): Found {
   const { allocations } = stacksIn(recorded, (side) => slices.candidate.total.completed / slices[side].total.completed);
   return { recorded, growth: growthOf('allocations', allocations) };
@@ -177,7 +177,7 @@ function lengthened(scenario: Scenario): Scenario {
   return { ...scenario, profile: { ...short, phases: [{ name: 'load', kind: 'hold', duration, level: 1 }] } };
 }
 
-/** The time that a request keeps the side busy. Requests that overlap share it. */
+/** Estimates how long one request keeps a side busy. Concurrent requests share that time. */
 function busyMs({ total }: Slice, { profile: sent }: Scenario): number {
   return Math.min(total.serviceMs.mean ?? 0, measuredMs(sent) / total.completed);
 }

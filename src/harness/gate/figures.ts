@@ -1,4 +1,4 @@
-/** Which figure of a slice each metric is. */
+/** Extracts the gate's metrics from a slice: one short run of a scenario on one side. */
 import type { Clock } from '../../common/base/clock.ts';
 import { addBuckets, latencyOfBuckets } from '../results/run/buckets.ts';
 import { shareOfTime, sum } from '../results/stats/index.ts';
@@ -11,12 +11,12 @@ import { LOADED_SHARE } from './turns.ts';
 
 type Figure = number | undefined;
 export type Figures<Name extends MetricName = MetricName> = Partial<Record<Name, Figure>>;
-/** `other` is the slice of the other side. */
+/** Extracts metrics from a slice. `other` is the matching slice from the other side. */
 export type FiguresOf<Name extends MetricName = MetricName> = (slice: Slice, other: Slice) => Figures<Name>;
 
 /**
- * The profiles of the default gate, in the order in which they run. The writers come late: after them, the faster side
- * has more history and needs more memory.
+ * The default scenarios in run order, with their metrics. The write scenarios come late, because they leave the faster side with
+ * more history and higher memory use.
  */
 export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
   string,
@@ -98,10 +98,10 @@ export const DEFAULT_FIGURES: ReadonlyMap<string, FiguresOf> = new Map<
 
 type Probe = (side: SliceTarget, clock: Clock, hasRunningSide: boolean) => Promise<Figures<keyof typeof METRICS>>;
 
-/** What is measured on each side after the workload of a scenario. */
+/** Extra measurements taken on each side after a scenario's workload. */
 export const PROBES: ReadonlyMap<string, Probe> = new Map<string, Probe>([
   ['gate/watches', async (side, clock) => ({ watchProgressMs: await side.timeWatchProgress(clock) })],
-  // The database of a running cluster also holds the data of other clients.
+  // A running cluster's database also holds other clients' data.
   ['gate/compaction', async (side, _, hasRunningSide) => (hasRunningSide ? {} : side.compactedSizes())],
 ]);
 
@@ -124,7 +124,10 @@ export function writeRate({ durationMs, total, generatorCpuShare }: Slice): Reco
   };
 }
 
-/** About as many as gate/watches has. With fewer, the noise of reading /metrics hides what the requests allocate. */
+/**
+ * Roughly the request count of gate/watches. With fewer requests, the allocations from scraping /metrics drown out those of the
+ * workload.
+ */
 const MIN_REQUESTS_FOR_HEAP = 400;
 
 export function figuresOfProfile(name: string, withMemory: boolean): FiguresOf {
@@ -146,8 +149,8 @@ function heapFigures({ use, total }: Slice, request: string, prefix = ''): Recor
 }
 
 /**
- * Leaves out what cannot be compared. A running cluster has no counters of the kernel, its memory depends on what it did before, and it
- * also allocates for its other clients. A server that is not written in Go counts no allocations.
+ * Drops the values that cannot be compared. For a running cluster, kernel counters are unavailable, memory depends on earlier
+ * activity, and other clients cause allocations too. A server that is not written in Go reports no allocations.
  */
 export function comparable(slice: Slice, other: Slice, hasRunningSide: boolean): Slice {
   const lacksAllocations = hasRunningSide || other.use.allocations === undefined;
@@ -164,7 +167,7 @@ export const DISK_HISTOGRAMS = [
   ['backendCommitP99Ms', 'backendCommit'],
 ] as const;
 
-/** Over all these slices. A member that finished no sync is the slowest, and has no p99. */
+/** Finds the member with the highest p99 across the slices. A member that completed no fsync counts as the slowest, and has no p99. */
 export function slowestMember(
   slices: readonly Slice[],
   histogram: 'walFsync' | 'backendCommit',
@@ -177,7 +180,10 @@ export function slowestMember(
   return members.sort((a, b) => (b.p99Ms ?? Infinity) - (a.p99Ms ?? Infinity))[0];
 }
 
-/** From the actual send: the generator sends up to a millisecond late, which would hide a change of a fast request. */
+/**
+ * Returns the p50 service time, measured from the actual send. The generator can send up to 1 ms late, which would mask a change
+ * in a fast request.
+ */
 export function p50({ operations }: Slice, kind: string): Figure {
   return operations[kind]?.serviceMs.p50;
 }

@@ -1,4 +1,4 @@
-/** Measures a gate until it is decided or its time is up: first the pairs, then the rounds in which both sides stay up. */
+/** Runs a gate until it has a verdict or runs out of time: first the pairs, then the cluster rounds. */
 import { UsageError } from '../../common/base/errors.ts';
 import type { TargetSpec } from '../cluster/index.ts';
 import { decide, isUndecided, type Decision } from '../judge/gate/decide.ts';
@@ -16,30 +16,30 @@ import { measurePairs, sourceScenarios, type Schedule } from './schedule.ts';
 
 export interface GateOptions extends ExplainOptions {
   readonly mayExplain: boolean;
-  /** A regression does not end the gate. */
+  /** If true, the gate continues after a regression. */
   readonly isExhaustive: boolean;
-  /** Only the load shows which metrics a profile has. */
+  /** Returns the rules for the given metrics. A custom profile's metrics are only known once it has run. */
   readonly rulesFor: (metrics: readonly MetricName[]) => readonly Rule[];
   readonly progress: ProgressReporter;
 }
 
 export interface GateMeasurement
   extends Pick<SideLog, 'versions' | 'snapshots'>, Pick<GateDocument, 'durationS' | 'pairs' | 'rounds' | 'partial'> {
-  /** The gate asks the judge after each pair, to know what to measure next. This is its last answer. */
+  /** The judge's final decision. The gate also consults the judge after each pair, to choose what to measure next. */
   readonly decision: Decision;
   readonly coverage: readonly string[];
   readonly warnings: readonly string[];
   readonly explained?: Explained | undefined;
 }
 
-/** Fewer members cannot elect a new leader. */
+/** A smaller cluster cannot elect a new leader. */
 const FAILOVER_MEMBERS = 3;
-/** Assumed: a busy host can make one start fail, but a baseline that never starts in this many attempts is set up wrongly. */
+/** Assumed: a busy host can make one start fail, but this many failed starts mean that the baseline is misconfigured. */
 const MAX_FIRST_STARTS = 3;
-/** No workload runs while these are decided, so a profile of one would not explain them. */
+/** These metrics are measured while no workload runs, so profiling a workload would not explain them. */
 const UNPROFILED: readonly MetricName[] = ['failoverMs', 'startMs', 'watchProgressMs', 'dbInUseBytes', 'dbSizeBytes'];
 
-/** Throws UsageError if a side cannot show what the rules ask for. */
+/** Throws UsageError if the rules ask for a metric that a side cannot provide. */
 export function assertMeasurable(rules: readonly Rule[], sides: readonly TargetSpec[]): void {
   if (!rules.some(({ metric }) => metric === 'failoverMs')) return;
   if (sides.every((spec) => spec.kind !== 'endpoints' && spec.members >= FAILOVER_MEMBERS)) return;
@@ -58,7 +58,7 @@ export async function measureGate(options: GateOptions): Promise<GateMeasurement
       if (!signal.aborted) throw error;
       if (gate.pairs.length + gate.rounds.length === 0) throw signal.reason;
     });
-    // The pairs are judged before the profiler is on.
+    // Decide before profiling, so that the profiler cannot affect the verdict.
     measured = gate.judged();
     if (options.mayExplain && !signal.aborted)
       measured = { ...measured, explained: await gate.explain(measured.decision) };
@@ -76,7 +76,7 @@ class Gate {
   private readonly roundMeter: RoundMeter | undefined;
   private readonly options: GateOptions;
   private readonly startMs: number;
-  /** Ends an explanation that takes too long. */
+  /** Aborts profiling if it takes too long. */
   private readonly overdue = new AbortController();
 
   constructor(options: GateOptions) {
@@ -132,7 +132,7 @@ class Gate {
     };
   }
 
-  /** Undefined if no metric failed. */
+  /** Profiles the worst failed metric. Resolves with undefined if no metric that can be profiled has failed. */
   async explain({ results }: Decision): Promise<Explained | undefined> {
     const { options, pairMeter, roundMeter } = this;
     const metric = failedMetrics(results).find((one) => !UNPROFILED.includes(one.metric))?.metric;
@@ -152,7 +152,7 @@ class Gate {
     }
   }
 
-  /** If the planned rounds do not decide, more follow in the time that the pairs have left. */
+  /** Runs the planned rounds, and adds more while metrics are inconclusive and time remains. */
   private async measureRounds(meter: RoundMeter): Promise<void> {
     const { plan, isExhaustive } = this.options;
     const { budgetS } = plan;
@@ -171,7 +171,7 @@ class Gate {
     }
   }
 
-  /** False if a side did not serve the load. */
+  /** Resolves with false if a side failed to serve the workload. */
   private measurePairs(budgetS: number): Promise<boolean> {
     const { plan, isExhaustive } = this.options;
     const setup = plan.backup ? 'restoring the backup, ' : plan.databaseBytes > 0 ? 'prefilling, ' : '';
@@ -207,7 +207,10 @@ class Gate {
     return this.options.rulesFor(METRIC_NAMES.filter(isOfStage));
   }
 
-  /** Repeats what a side did not serve. Undefined if the candidate is to blame, or if both have failed and the time is up. */
+  /**
+   * Retries `measure` when a side fails to serve the workload. Resolves with undefined if the candidate is at fault, or if both
+   * sides have failed and time is up.
+   */
   private async served<T>(measure: () => Promise<T>, untilS: number): Promise<T | undefined> {
     const { signal } = this.options;
     const { faults, warnings, versions } = this.log;

@@ -1,4 +1,4 @@
-/** Measures one pair after the other: both sides of a gate, under each scenario. */
+/** Measures pairs. A pair runs each scenario on both the baseline and the candidate. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { Random } from '../../common/base/random.ts';
 import { SIDES, type Pair, type Side } from '../results/gate.ts';
@@ -17,12 +17,12 @@ export interface PairOptions extends SideOptions {
 }
 
 export class PairMeter {
-  /** The member of the candidate behind each metric of the disks, in the last pair. */
+  /** For each disk metric, the candidate's slowest member in the latest pair. */
   readonly memberOf = new Map<MetricName, string>();
-  /** Of every metric that one scenario has measured. */
+  /** Maps each metric to the scenario that measured it. */
   readonly scenarioOf = new Map<MetricName, Scenario>();
   private readonly options: PairOptions;
-  /** One for each side. They change sides at random, so that a difference between the sides cannot come from the generators. */
+  /** Two sets of load generators, assigned to the sides at random so that a generator cannot bias the comparison. */
   private readonly loads: readonly [SliceLoads, SliceLoads];
   private readonly sides: BothSides;
   /** Whether both sides support RangeStream. Undefined until a scenario needs to know. */
@@ -44,8 +44,8 @@ export class PairMeter {
   }
 
   /**
-   * Both sides are started anew for each pair. Two processes of one program can differ by a few percent as long as they run, for
-   * example because of where their memory lies. Such a difference would look like a regression.
+   * Measures one pair on freshly started processes. Two processes of the same binary can differ by a few percent for their whole
+   * lifetime, for example because of memory layout. Reusing them would make that difference look like a regression.
    */
   async measure(scenarios: readonly Scenario[], seed: number, withFailover: boolean): Promise<Pair> {
     const { sides } = this;
@@ -82,7 +82,7 @@ export class PairMeter {
         }
       }
     }
-    // A p99 over only some of the scenarios that write would be another experiment.
+    // A p99 over only some of the write scenarios would not be comparable with other pairs.
     const hasAllWrites = writing.baseline.length === plan.scenarios.filter(measuresDisk).length;
     for (const side of order) {
       for (const [metric, histogram] of hasAllWrites ? DISK_HISTOGRAMS : []) {
@@ -95,7 +95,7 @@ export class PairMeter {
     return { ...figures, diskMs };
   }
 
-  /** Starts the sides anew with their profiler, and sends them one slice that is not judged. */
+  /** Restarts both sides with the profiler enabled, and sends one slice that does not count toward the verdict. */
   async repeat(scenario: Scenario, observerOf: ObserverOf): Promise<Record<Side, Slice>> {
     const { sides } = this;
     await sides.open();
@@ -107,7 +107,7 @@ export class PairMeter {
     );
   }
 
-  /** Brings a side into the state in which `scenario` starts. Resolves with the time of a start on a filled database. */
+  /** Resets a side to the scenario's initial state. Resolves with the start time if the database is prefilled. */
   private async restart(
     side: Side,
     { isOnEmpty, launcher }: Pick<Scenario, 'isOnEmpty' | 'launcher'>,
@@ -123,7 +123,7 @@ export class PairMeter {
     try {
       return await sides.blame(side, () => sides.of(side).renew(this.loads[SIDES.indexOf(side)]!, content, signal));
     } catch (error) {
-      // A database that is partly filled would differ from that of the other side.
+      // A partly filled database would differ from the other side's.
       await sides.close([side]);
       throw error;
     }

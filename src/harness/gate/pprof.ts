@@ -1,4 +1,4 @@
-/** Go's profiles as stacks. Source: profile.proto of google/pprof. */
+/** Converts between Go's pprof format and call stacks. Source: profile.proto in google/pprof. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { Profile, StringTable } from 'pprof-format';
 import { errorCode, OperationError } from '../../common/base/errors.ts';
@@ -7,12 +7,15 @@ import type { Stack } from '../judge/gate/growth.ts';
 
 const OF_PROFILER = /^(runtime|net\/http)\/pprof\./;
 
-/** Without the work of the profiler itself. The costs are in the unit of the file. `counted` names the value that counts the samples. */
+/**
+ * Decodes a profile into stacks, excluding the profiler's own work. `measured` names the sample type to use as the cost, in the
+ * file's unit. `counted` names the sample type that holds the sample count.
+ */
 export function stacksOf(file: Uint8Array, measured: string, counted = measured): Stack[] {
   const { stringTable, sampleType, sample, location, function: all } = decode(file);
   const textOf = (index: number | bigint): string => stringTable.strings[Number(index)] ?? '';
   const names = new Map(all.map(({ id, name }) => [id, textOf(name)]));
-  // A location has one line for each function that was inlined there, from the innermost on.
+  // A location has one line per inlined function, innermost first.
   const inlined = new Map(location.map(({ id, line }) => [id, line.map((one) => names.get(one.functionId) ?? '')]));
   const [costAt, samplesAt] = [measured, counted].map((name) =>
     sampleType.findIndex(({ type }) => textOf(type) === name),
@@ -22,7 +25,7 @@ export function stacksOf(file: Uint8Array, measured: string, counted = measured)
   const functionsAt = (id: number | bigint): string[] => {
     const found = inlined.get(id);
     if (found === undefined) throw notAProfile('the /debug/pprof response is truncated');
-    // A small file can name one long location again and again.
+    // Limit the total frame count, because a small file can reference one long location many times.
     if ((frames += found.length) > INPUT_LIMITS.goProfile.most) throw tooLarge();
     return found;
   };
@@ -54,7 +57,7 @@ function tooLarge(): OperationError {
   return new OperationError(`the /debug/pprof response exceeds the limit of ${limit}: open it with go tool pprof`);
 }
 
-/** A file for `go tool pprof` of stacks whose costs are nanoseconds. */
+/** Encodes stacks with costs in nanoseconds as a file for `go tool pprof`. */
 export function fileOf(stacks: readonly Stack[], measured: string): Uint8Array {
   const stringTable = new StringTable();
   const ids = new Map([...new Set(stacks.flatMap(({ functions }) => functions))].map((name, i) => [name, i + 1]));

@@ -1,4 +1,4 @@
-/** Takes profiles of a member from etcd's /debug/pprof while a slice runs. */
+/** Collects profiles from a member's /debug/pprof endpoint while a slice runs. */
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError } from '../../common/base/errors.ts';
 import { pause } from '../../common/platform/clock.ts';
@@ -8,7 +8,7 @@ import type { CostKind } from '../results/gate.ts';
 import type { Stack } from '../judge/gate/growth.ts';
 import { fileOf, stacksOf } from './pprof.ts';
 
-/** The costs are nanoseconds or bytes. */
+/** Profiles by resource. Costs are in nanoseconds or bytes. */
 export type Recordings = Partial<Record<CostKind, { readonly file: Uint8Array; readonly stacks: readonly Stack[] }>>;
 
 export interface Profiled {
@@ -20,17 +20,20 @@ export interface Profiled {
 
 export const PROFILER_FLAG = '--enable-pprof';
 
-/** Beyond the time that a profile is asked to take. */
+/** Request timeout, in addition to the requested duration of the profile. */
 const TIMEOUT_MS = 60_000;
 /** Go's runtime.MemProfileRate. */
 const BYTES_PER_SAMPLE = 512 * 1024;
-/** etcd's debugutil.PProfHandlers. Go scales the counts back up. */
+/** The mutex profile fraction that etcd's debugutil.PProfHandlers sets. Go scales the counts back up. */
 const CONTENTIONS_PER_SAMPLE = 5;
-/** No divisor of a turn, or of etcd's timers. */
+/** Goroutine sampling interval, chosen not to line up with the gate's turns or etcd's timers. */
 const LOOK_EVERY_MS = 13;
-/** Each look stops the member for a moment, and is kept until the end. Assumed: enough for a stall of a hundredth of the time. */
+/**
+ * Each goroutine dump pauses the member briefly, and stays in memory until the end. Assumed: enough dumps to catch a stall that
+ * takes 1% of the time.
+ */
 const MOST_LOOKS = 1_500;
-/** Goroutines that wait for each other, or for a client, hold nothing up themselves. */
+/** Only sleeps and syscalls count as blocking. A goroutine that waits for another goroutine or for a client is not the cause of a delay. */
 const BLOCKING = /^(time\.Sleep$|syscall\.)/;
 
 async function get(path: string, { url, tls, signal }: Profiled, seconds = 0): Promise<Uint8Array> {
@@ -45,17 +48,17 @@ async function get(path: string, { url, tls, signal }: Profiled, seconds = 0): P
   return body;
 }
 
-/** Throws OperationError if the member has none. */
+/** Throws OperationError if the member does not serve /debug/pprof. */
 export async function assertProfiler(member: Profiled): Promise<void> {
   await get('goroutine', member);
 }
 
-/** Without a collection, the profile is that of the last one. */
+/** Fetches a heap profile. Forces a garbage collection, because the profile only reflects the most recent one. */
 export function heapProfile(member: Profiled): Promise<Uint8Array> {
   return get('heap?gc=1', member);
 }
 
-/** The mean of these heap profiles, with the last of them as its file. */
+/** Averages heap profiles. The last profile is kept as the file to save. */
 export function memoryIn(files: readonly Uint8Array[]): Recordings {
   const of = (measured: string): Stack[] =>
     files
@@ -66,12 +69,12 @@ export function memoryIn(files: readonly Uint8Array[]): Recordings {
 }
 
 export interface Heap {
-  /** Counted, not estimated from samples. */
+  /** The exact heap size, not an estimate from samples. */
   readonly bytes: number;
   readonly file: Uint8Array;
 }
 
-/** What two garbage collections leave. Only the second empties Go's pools. */
+/** Measures the heap after two garbage collections. The second one is needed to empty Go's pools. */
 export async function collectedHeap(member: Profiled): Promise<Heap> {
   const file = await heapProfile(member);
   const [, bytes] = /^# HeapAlloc = (\d+)$/m.exec(Buffer.from(await get('heap?gc=1&debug=1', member)).toString()) ?? [];
@@ -94,8 +97,8 @@ export async function recordTime(member: Profiled, seconds: number, isLoaded: ()
 }
 
 /**
- * Go's profile of locks names the function that unlocks, and only if another one waits. So the goroutines are sampled too, which
- * shows where one of them sleeps or syncs.
+ * Samples goroutines to find where they sleep or make syscalls. Go's mutex profile is not enough: it names only the function that
+ * unlocks, and only under contention.
  */
 async function blockedStacks(member: Profiled, seconds: number, isLoaded: () => boolean): Promise<Stack[]> {
   const { clock } = member;

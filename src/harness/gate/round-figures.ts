@@ -1,4 +1,4 @@
-/** The figures of one round, from what the generators counted and the members reported in each second. */
+/** Computes the metrics of one cluster round from the per-second data of the load generators and members. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import type { STAGE_METRICS } from '../judge/gate/metrics.ts';
@@ -9,30 +9,30 @@ import type { SecondRecord, Slice } from '../runner/index.ts';
 import { measuredMs, type Profile } from '../workload/index.ts';
 import { p50, writesOf } from './figures.ts';
 
-/** One side in one round. */
+/** The raw measurements of one side in one round. */
 export interface Watched {
   readonly slice: Slice;
   /** When the warm-up began. */
   readonly startMs: number;
   readonly seconds: readonly SecondRecord[];
   readonly readings: readonly Reading[];
-  /** Of each member, after a garbage collection. Empty if that is unknown. */
+  /** Heap size per member after garbage collection. Empty if unknown. */
   readonly heapsBefore: readonly { readonly bytes: number }[];
   readonly heapsAfter: readonly { readonly bytes: number }[];
 }
 
-/** One second after the warm-up. */
+/** One second of the round, after the warm-up. */
 interface Second {
   readonly longestMs: number;
-  /** How long the load takes to send the requests that stood still or failed. */
+  /** Stalled and failed requests, expressed as the time that the workload takes to send that many. */
   readonly stalledMs: number;
-  /** At its end; one for each member that answered. */
+  /** Readings from the end of the second, one per member that responded. */
   readonly readings: readonly Reading[];
 }
 
-/** Assumed: more than all the jobs delete in a second, and far fewer than one lease has. */
+/** Assumed: more keys than all jobs delete in a second, and far fewer than one lease holds. */
 const LEAST_EXPIRED_KEYS = 50;
-/** Assumed: up to this many times what both sides have, a wait or a stall is the machine's. */
+/** Assumed: a delay of up to this multiple of what both sides see is caused by the host. */
 const SHARED_STALL_FACTOR = 2;
 
 export function roundOf(watched: Readonly<Record<Side, Watched>>, profile: Profile): Round {
@@ -57,7 +57,7 @@ function figuresOf(
   hasMemory: boolean,
 ): Round[Side] {
   const keptBytes = sum(heapsAfter, ({ bytes }) => bytes) - sum(heapsBefore, ({ bytes }) => bytes);
-  // An expiry ends in the second in which its keys are gone, or in the next.
+  // An expiry finishes in the second in which its keys disappear, or in the next.
   const waitsMs = expiriesIn(seconds).map((at) => largest(seconds.slice(at, at + 2).map((one) => one.longestMs)));
   return definedOf({
     replicatedWriteP50Ms: p50(slice, 'update deployments'),
@@ -72,12 +72,12 @@ function figuresOf(
   } satisfies Record<keyof typeof STAGE_METRICS, number | undefined>);
 }
 
-/** A request stood still if it took over `stallMs`. */
+/** Splits a round into seconds. A request counts as stalled if it took over `stallMs`. */
 function secondsOf({ slice, startMs, seconds, readings }: Watched, profile: Profile, stallMs: number): Second[] {
   const [first, length] = [Math.ceil(profile.warmup / 1_000), Math.floor(measuredMs(profile) / 1_000)];
   const msPerRequest = measuredMs(profile) / Math.max(1, slice.total.scheduled);
   return Array.from({ length }, (_, i): Second => {
-    // What was answered after the load belongs to its last second.
+    // Responses that arrive after the workload ends count toward its last second.
     const records = seconds.filter(({ second }) => Math.min(second - first, length - 1) === i);
     let [longestUs, slow] = [0, sum(records, ({ errors, skipped }) => errors + skipped)];
     for (const { service } of records) {
@@ -91,7 +91,7 @@ function secondsOf({ slice, startMs, seconds, readings }: Watched, profile: Prof
   });
 }
 
-/** A machine or a disk that stands still stops both sides, within a second of each other. */
+/** Sums the stalls that only this side had. A host or disk stall hits both sides within a second of each other. */
 function ownStallsMs(seconds: readonly Second[], others: readonly Second[]): number {
   return sum(seconds, ({ stalledMs }, at) => {
     const sharedMs = sum(others.slice(Math.max(0, at - 1), at + 2), (other) => other.stalledMs);
@@ -103,7 +103,7 @@ function valuesOf({ readings }: Pick<Second, 'readings'>, name: 'keys' | 'propos
   return readings.flatMap(({ values }) => values[name] ?? []);
 }
 
-/** The seconds in which the members began to delete the keys of a lease. */
+/** Finds the seconds in which the members started deleting the keys of an expired lease. */
 function expiriesIn(seconds: readonly Second[]): number[] {
   const expiries: number[] = [];
   let before = -Infinity;
@@ -117,8 +117,8 @@ function expiriesIn(seconds: readonly Second[]): number[] {
 }
 
 /**
- * The mean of how far the last member was certainly behind the first, as the time in which the first applies that many entries. On a
- * busy machine the members are read at different moments, which must not look like a lag.
+ * Returns the mean lag of the slowest member, as the time that the fastest member needs to apply the missing entries. The lag is
+ * a lower bound: a busy host scrapes members at different moments, and that offset must not count as lag.
  */
 function lagMs(seconds: readonly Second[], readings: readonly Reading[]): number | undefined {
   const [all, times] = [valuesOf({ readings }, 'proposalsApplied'), readings.map(({ atMs }) => atMs)];

@@ -1,4 +1,4 @@
-/** Measures the rounds of the stage in which both sides stay up: two new clusters get the same load at the same time. */
+/** Measures the cluster stage. In each round, two new clusters get the same workload at the same time. */
 import type { Target, TargetSpec } from '../cluster/index.ts';
 import type { Reading } from '../cluster/metrics/readings.ts';
 import { SIDES, type Round, type Side } from '../results/gate.ts';
@@ -13,7 +13,7 @@ export class RoundMeter {
   readonly stage: Stage;
   /** The heap profiles of all members after each round. */
   readonly heaps: Record<Side, Uint8Array[]> = { baseline: [], candidate: [] };
-  /** Only the profiler can start a garbage collection from outside. */
+  /** The pprof endpoint is the only way to trigger a garbage collection from outside. */
   private hasProfiler: boolean;
   private readonly options: SideOptions;
   private readonly log: SideLog;
@@ -25,7 +25,7 @@ export class RoundMeter {
     this.hasProfiler = SIDES.every((side) => options[side].kind === 'etcd');
   }
 
-  /** `onSecond` is called in each second of the load. */
+  /** Measures one round. `onSecond` is called for each second of the workload. */
   async measure(seed: number, onSecond: () => void): Promise<Round> {
     const seconds: Record<Side, SecondRecord[]> = { baseline: [], candidate: [] };
     const seen: Partial<Record<Side, Omit<Watched, 'slice' | 'seconds'>>> = {};
@@ -52,12 +52,12 @@ export class RoundMeter {
     return roundOf({ baseline: of('baseline'), candidate: of('candidate') }, this.stage.profile);
   }
 
-  /** One more round, which is not judged. */
+  /** Runs an extra round that does not count toward the verdict. */
   repeat(observerOf: ObserverOf): Promise<Record<Side, Slice>> {
     return this.send(0, observerOf, () => undefined);
   }
 
-  /** Generators and members are new in each round, so that no difference between two processes comes back in the next. */
+  /** Runs one round on new generators and members, so that a difference between two processes does not carry over to the next round. */
   private async send(
     seed: number,
     observerOf: ObserverOf,
@@ -65,7 +65,7 @@ export class RoundMeter {
   ): Promise<Record<Side, Slice>> {
     const { clock, signal, generators: workers } = this.options;
     const { profile } = this.stage;
-    // Whatever comes of being first must not meet the same side in every round.
+    // Alternate the order, so that any effect of going first does not always hit the same side.
     const order = seed % 2 === 0 ? SIDES : SIDES.toReversed();
     const sides = await this.start(order);
     const loads = order.map((side) => new SliceLoads(clock, { workers }, (record) => onSecond(side, record)));
@@ -76,7 +76,7 @@ export class RoundMeter {
       const start = await sides.each((side) => sides.prepare(side, loads[order.indexOf(side)]!, profile, seed));
       const observe = await sides.each((side) => observerOf(sides.of(side), side));
       const startMs = clock.nowMs() + SLICE_START_AFTER_MS;
-      // The jobs that still run would go on for twenty seconds.
+      // Stop on time, because unfinished jobs would otherwise run for another 20 s.
       const end = clock.after(SLICE_START_AFTER_MS + profile.warmup + measuredMs(profile), stop);
       const slices = await sides
         .each(async (side) => sides.check(side, await start[side](startMs, observe[side](startMs)), { isKept: true }))
@@ -99,7 +99,7 @@ export class RoundMeter {
       return sides;
     } catch (error) {
       await sides.close();
-      // A program that stands in for etcd may refuse the flag.
+      // An etcd-compatible program may reject the profiler flag.
       const isRefused = this.hasProfiler && sideFailuresOf(error).some((one) => one.message.includes(PROFILER_FLAG));
       if (!isRefused) throw error;
       this.hasProfiler = false;
@@ -113,7 +113,7 @@ export class RoundMeter {
     return { ...spec, members: Math.max(STAGE_MEMBERS, spec.members), flags };
   }
 
-  /** Empty without a profiler, or if a member does not answer. The memory is then not compared, and the result says so. */
+  /** Returns an empty list without a profiler, or if a member does not respond. Memory is then reported as not covered. */
   private async heapsOf({ members, connection: { tls } }: Target): Promise<Heap[]> {
     if (!this.hasProfiler) return [];
     const { clock, signal } = this.options;

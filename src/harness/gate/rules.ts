@@ -1,4 +1,4 @@
-/** The files of a gate: what it compares, and which regressions are accepted. */
+/** Parses the files for `--rules` and `--accepted`. */
 import { z } from 'zod';
 import { MistakeError, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
@@ -24,11 +24,11 @@ const RulesSchema = z.strictObject({
     MetricSchema,
     z
       .strictObject({
-        /** The smallest change that matters. */
+        /** The threshold: a larger regression fails the metric. */
         smallestEffect: ShareSchema.optional(),
-        /** The change that a pass must rule out. */
+        /** The regression size that a pass must rule out. */
         margin: ShareSchema.optional(),
-        /** `warn`: shown, but never decides. `off`: not compared. */
+        /** `warn`: reported, but never affects the verdict. `off`: not compared. */
         action: z.enum(['fail', 'warn', 'off'], 'use fail, warn or off').optional(),
       })
       .refine(({ smallestEffect = 0, margin = Infinity }) => margin >= smallestEffect, {
@@ -43,21 +43,21 @@ const AcceptedSchema = z.strictObject({
   accepted: z.array(
     z.strictObject({
       metric: MetricSchema,
-      /** The gate still fails if the metric is worse by more than this. */
+      /** The gate still fails if the metric regresses by more than this. */
       upTo: ShareSchema,
       reason: z.string().min(1),
-      /** The commit that made it worse, if it was one. */
+      /** The commit that caused the regression, if any. */
       commit: z
         .string()
         .regex(/^[0-9a-f]{7,64}$/, 'must be a quoted commit hash of 7 to 64 hex digits')
         .optional(),
-      /** The last day on which it is accepted. */
+      /** The last day on which the regression is accepted. */
       until: z.iso.date('must be a date such as 2027-03-31'),
     }),
   ),
 });
 
-/** `data` is a parsed YAML document, and `file` names it in errors. */
+/** Validates a rules file and merges it with the defaults. `data` is the parsed YAML, and `file` is used in error messages. */
 export function parseRules(
   data: unknown,
   file: string,
@@ -68,7 +68,7 @@ export function parseRules(
   return names.flatMap((metric) => {
     const own = metrics[metric] ?? {};
     const defaults = defaultLimits(metric, hasBackup);
-    // Whoever names only one limit expects that a pass rules it out.
+    // A user who sets only the threshold expects a pass to rule it out.
     const margin = own.margin ?? own.smallestEffect ?? defaults.margin;
     const smallestEffect = own.smallestEffect ?? Math.min(defaults.smallestEffect, margin);
     const action = own.action ?? metricOf(metric).action;
@@ -76,7 +76,10 @@ export function parseRules(
   });
 }
 
-/** A rule for a misspelt profile or request would have no effect. Without profiles, the file may be shared with another gate. */
+/**
+ * Rejects rules for misspelled profiles or request types, which would silently have no effect. Skipped without profiles, because
+ * the file may be shared with another gate.
+ */
 export function assertRulesApply(data: unknown, file: string, profiles: readonly Profile[]): void {
   for (const key of Object.keys(parse(RulesSchema, data, file).metrics)) {
     if (!key.includes('.') || profiles.length === 0) continue;
@@ -96,11 +99,11 @@ export function assertRulesApply(data: unknown, file: string, profiles: readonly
 
 export interface AcceptedRules {
   readonly rules: readonly Rule[];
-  /** What the file did to the rules, one line for each entry. */
+  /** One note per entry in the file, saying whether it applies. */
   readonly notes: readonly string[];
 }
 
-/** Raises the smallest effect of the metrics whose regression is accepted on `today`, a day such as 2026-12-17. */
+/** Raises the thresholds of metrics with a regression that is still accepted on `today`, a date such as 2026-12-17. */
 export function acceptRegressions(rules: readonly Rule[], data: unknown, file: string, today: string): AcceptedRules {
   const { accepted } = parse(AcceptedSchema, data, file);
   const valid = accepted.filter(({ until }) => today <= until);

@@ -1,4 +1,4 @@
-/** Which loads a gate sends, and what it leaves out. */
+/** Plans which scenarios a gate runs and which it skips. */
 import { UsageError } from '../../common/base/errors.ts';
 import type { Backup } from '../backup/for-load.ts';
 import type { TargetSpec } from '../cluster/index.ts';
@@ -16,18 +16,18 @@ import {
 import { condensed, LOADED_SHARE } from './turns.ts';
 
 export interface Scenario {
-  /** As `--profile` takes it. */
+  /** The name to pass to `--profile`. */
   readonly name: string;
-  /** What it covers, for people. */
+  /** A human-readable description of what the scenario covers. */
   readonly subject: string;
-  /** The load of one side in one slice. */
+  /** The workload for one side in one slice. */
   readonly profile: Profile;
   readonly figuresOf: FiguresOf;
-  /** It runs on an empty database, as do all after it. */
+  /** Whether the scenario runs on an empty database. All later scenarios then do too. */
   readonly isOnEmpty?: boolean;
-  /** The sides start anew for it, for example to be pinned, or because it is judged by the most memory that they ever had. */
+  /** Whether both sides restart first, for example to be pinned to a CPU or to reset their peak memory. */
   readonly isOnFresh?: boolean;
-  /** Starts both sides on the same CPU. They then get the load at the same time instead of in turns. */
+  /** A command prefix that pins both sides to the same CPU. They are then loaded simultaneously instead of in turns. */
   readonly launcher?: readonly string[] | undefined;
   /**
    * Lists use RangeStream if both sides support it. Otherwise they use Range (`preferred`), or the scenario is skipped (`required`).
@@ -36,63 +36,66 @@ export interface Scenario {
   readonly streaming?: 'preferred' | 'required';
 }
 
-/** The load under which both sides stay up. Its profile is that of one round. */
+/** The cluster stage. Its profile describes one round. */
 export interface Stage extends Pick<Scenario, 'name' | 'subject' | 'profile'> {
   readonly rounds: number;
-  /** Its part of the gate's time budget. */
+  /** The stage's share of the time budget. */
   readonly budgetS: number;
 }
 
 export interface GatePlan {
-  /** For the stage and the pairs together. */
+  /** The total time budget for the pairs and the cluster stage. */
   readonly budgetS: number;
   readonly stage?: Stage | undefined;
   readonly scenarios: readonly Scenario[];
   readonly databaseBytes: number;
-  /** The sides begin with it instead of being filled. */
+  /** A backup that both sides start from, instead of being prefilled. */
   readonly backup?: Backup | undefined;
-  /** Subjects, each with its reason. */
+  /** Descriptions of the skipped scenarios, each with its reason. */
   readonly leftOut: readonly string[];
 }
 
 interface Wishes {
-  /** As typed. Without any, the default scenarios run too. */
+  /** The `--profile` values as typed. If empty, the default scenarios run too. */
   readonly profile: readonly string[];
-  /** The loads of the user's cluster. */
+  /** The workloads of the user's cluster. */
   readonly loads: readonly Profile[];
   readonly databaseBytes: number | undefined;
   readonly backup?: Backup | undefined;
   readonly budgetS?: number | undefined;
-  /** Absent if this machine cannot pin. */
+  /** The command prefix for CPU pinning. Absent if the host does not support pinning. */
   readonly launcher?: readonly string[] | undefined;
   readonly allowFill: boolean;
   readonly allowCompaction: boolean;
 }
 
-/** Ten of etcd's compaction batches of 1,000 revisions. A larger one takes longer to copy, which leaves fewer pairs. */
+/**
+ * Enough for ten of etcd's 1,000-revision compaction batches. A larger database takes longer to copy, which leaves time for fewer
+ * pairs.
+ */
 export const DEFAULT_DATABASE_BYTES = 128 * 1024 ** 2;
 /**
- * They look for a few percent. That needs many pairs, which copying would cost, and a new log: the kernel counts several times as many
- * bytes for a write to a copied one.
+ * These scenarios look for changes of a few percent, so they run on an empty database. Copying a database would cost pairs, and
+ * the kernel counts several times as many bytes for a write to a copied WAL.
  */
 const ON_EMPTY = ['gate/one-writer', 'gate/many-writers', 'gate/many-readers'];
-/** It brings its own history. With a longer one, the raft log that etcd 3.5 keeps in memory would hide what the watches cost. */
+/** This scenario builds its own history. With a longer history, the in-memory raft log of etcd 3.5 would hide the cost of the watchers. */
 const LAGGING = 'gate/lagging-watches';
 const WRITERS = 'gate/many-writers';
 const READS = 'gate/reads';
 const COMPACTION = 'gate/compaction';
 
 export const STAGE = 'gate/cluster';
-/** The fewest that replicate and survive a failure, as control planes have them. */
+/** The smallest cluster that survives a member failure, and the usual size for a control plane. */
 export const STAGE_MEMBERS = 3;
-/** Three members cannot share an address, a name or a folder. */
+/** Flags that set an address, name or directory, which three members cannot share. */
 const OF_ONE_MEMBER = /^--?(listen-|advertise-|initial-advertise-|initial-cluster=|config-file|data-dir|wal-dir|name=)/;
 
 export function isOfGate(name: string): boolean {
   return name === STAGE || DEFAULT_FIGURES.has(name);
 }
 
-/** What cannot be done is refused with UsageError if the user named it, and otherwise left out. */
+/** Plans the gate. A scenario that cannot run is skipped, or rejected with UsageError if the user asked for it explicitly. */
 export function planGate(wishes: Wishes, sides: readonly TargetSpec[]): GatePlan {
   const pairs = planPairs(
     wishes,
@@ -144,7 +147,7 @@ function planPairs(wishes: Wishes, hasRunningSide: boolean): Omit<GatePlan, 'bud
     if (!hasRunningSide && (isOnFresh || (ON_EMPTY.includes(name) && !wantsData))) {
       scenarios.push({ ...scenario, subject: `${scenario.subject} (empty database)`, isOnEmpty: true, isOnFresh });
     } else if (obstacle === undefined) {
-      // Each further pair of a scenario repeats those before it on the same processes, and the reads would triple that time.
+      // Restart after the reads. Each extra pair of a scenario repeats the earlier ones in its group, and the reads would triple that time.
       const followsReads = !hasRunningSide && scenarios.at(-1)?.name === READS;
       scenarios.push(...(name === READS ? bySource(scenario) : [{ ...scenario, isOnFresh: followsReads }]));
     } else if (wishes.profile.includes(name) || (wishes.profile.length > 0 && !DEFAULT_FIGURES.has(name)))
@@ -162,8 +165,9 @@ function planPairs(wishes: Wishes, hasRunningSide: boolean): Omit<GatePlan, 'bud
 }
 
 /**
- * On one CPU, the kernel switches between the sides every few milliseconds, so both meet the same noise. That suits the cost of a write.
- * It would hide waits for locks, so the rate keeps its turns on all CPUs.
+ * Adds a scenario that measures the cost per write with both sides pinned to one CPU. The kernel switches between them every few
+ * milliseconds, so both see the same noise. Pinning would hide lock contention, so throughput is still measured in turns on all
+ * CPUs.
  *
  * Source: Bulej et al., "Duet Benchmarking: Improving Measurement Accuracy in the Cloud" (2020).
  */
@@ -172,18 +176,18 @@ function withDuet(scenarios: readonly Scenario[], launcher: Scenario['launcher']
   if (writers === undefined || launcher === undefined) return scenarios;
   const inTurns = scenarios.map((one) => (one === writers ? { ...one, figuresOf: writeRate } : one));
   const subject = 'cost per write, with both sides pinned to one CPU';
-  // As long as the turns of both sides together.
+  // Run for as long as both sides' turns combined.
   const phases = writers.profile.phases.map((phase) => ({ ...phase, duration: phase.duration / LOADED_SHARE }));
   const profile = { ...writers.profile, phases };
   return [...inTurns, { ...writers, subject, profile, figuresOf: writeCosts, isOnFresh: true, launcher }];
 }
 
-/** On one CPU, the time of a sync includes the wait for that CPU. */
+/** Whether a scenario's disk latency is meaningful. With pinning, fsync time includes waiting for the CPU. */
 export function measuresDisk({ profile, launcher }: Scenario): boolean {
   return mayWrite(profile) && launcher === undefined;
 }
 
-/** Assumed: a tail needs a few hundred reads, where a few dozen give a median. */
+/** Assumed: tail latency needs a few hundred reads, while a few dozen are enough for a median. */
 const TAIL_SOURCE = { name: 'reads', factor: 3 };
 const STREAMED_SOURCE = 'streamed-lists';
 const STREAMED: Partial<Scenario> = {
@@ -220,7 +224,7 @@ function scenariosOf({ profile: names, loads }: Wishes): Map<string, Scenario> {
       throw new UsageError(`--profile ${name}: two profiles are named "${profile.name}": rename one`);
     }
     if (compacts(profile) || profile.sources.some(({ model }) => model === 'compact')) wanted.add(COMPACTION);
-    // Without a limit on the rate, the faster side does more, and needs more memory from then on.
+    // Without a rate limit, the faster side does more work and uses more memory from then on.
     isSameWork &&= profile.sources.every(({ arrivals }) => arrivals.kind !== 'closed' || arrivals.rate !== undefined);
     const subject = `workload ${profile.name}`;
     scenarios.set(name, {

@@ -1,4 +1,4 @@
-/** The scheduler of a gate's pairs: which scenarios each pair runs, on which processes, and when to stop. */
+/** Schedules a gate's pairs: which scenarios each pair runs, which of them share processes, and when to stop. */
 import type { MetricName, Rule } from '../judge/gate/metrics.ts';
 import { metricStatuses, nextPair, type MetricStatus, type NextPair } from '../judge/gate/next-pair.ts';
 import type { Pair } from '../results/gate.ts';
@@ -8,17 +8,17 @@ import { measuresDisk, type Scenario } from './scenarios.ts';
 export interface Schedule {
   readonly scenarios: readonly Scenario[];
   readonly budgetS: number;
-  /** A regression does not end the gate. */
+  /** If true, the gate continues after a regression. */
   readonly isExhaustive?: boolean;
-  /** Grows while pairs are measured, because only the workload shows which metrics a profile has. */
+  /** Maps metrics to scenarios. The map grows during the gate, because a custom profile's metrics are only known once it has run. */
   readonly scenarioOf: ReadonlyMap<MetricName, Scenario>;
   readonly rules: () => readonly Rule[];
   readonly elapsedS: () => number;
-  /** Resolves with undefined if a side did not serve the workload. */
+  /** Measures one pair. Resolves with undefined if a side failed to serve the workload. */
   readonly measure: (scenarios: readonly Scenario[], number: number, next: NextPair) => Promise<Pair | undefined>;
 }
 
-/** Appends to `pairs` until the gate is decided or its time is up. Resolves with false if a side did not serve the workload. */
+/** Appends to `pairs` until the gate has a verdict or runs out of time. Resolves with false if a side failed to serve the workload. */
 export async function measurePairs(schedule: Schedule, pairs: Pair[]): Promise<boolean> {
   const { budgetS, scenarioOf, rules, elapsedS } = schedule;
   let { scenarios } = schedule;
@@ -32,7 +32,7 @@ export async function measurePairs(schedule: Schedule, pairs: Pair[]): Promise<b
     pairs.push({ ...pair, durationS });
     const measured = rules().filter(({ metric }) => metric in pair.baseline || metric in pair.candidate);
     for (const status of metricStatuses(pairs, measured)) statuses.set(status.metric, status);
-    // The first pair also fills the databases, so it does not predict the duration of the next one.
+    // The first pair also prefills the databases, so its duration does not predict the next one's.
     next = nextPair(
       [...statuses.values()],
       number,
@@ -58,8 +58,8 @@ export function sourceScenarios(
 }
 
 /**
- * The wanted scenarios, and those that run before them on the same processes. A scenario then starts from the same state in every pair,
- * so that a regression that needs an earlier workload is confirmed instead of cleared.
+ * Adds the scenarios that run before the wanted ones on the same processes. Each scenario then starts from the same state in
+ * every pair, so a regression that depends on an earlier workload is confirmed instead of cleared.
  */
 function withPredecessors(wanted: readonly Scenario[], all: readonly Scenario[]): Scenario[] {
   return groupByStart(all).flatMap((group) => group.slice(0, group.findLastIndex((one) => wanted.includes(one)) + 1));

@@ -1,4 +1,4 @@
-/** A side of a gate as it is typed: `./etcd --snapshot-count=1000 data-root=/mnt/nvme`. */
+/** Parses a `--baseline` or `--candidate` value, such as `./etcd --snapshot-count=1000 data-root=/mnt/nvme`. */
 import { existsSync, statSync } from 'node:fs';
 import { UsageError } from '../../common/base/errors.ts';
 import { controlOptions, settingsFromEnvironment, type ConnectionSettings } from '../cluster/control/index.ts';
@@ -9,7 +9,7 @@ type Setting = (typeof SETTINGS)[number];
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** One member, because the baseline and the candidate run at the same time, often on two CPUs. */
+/** The default is one member, because the baseline and the candidate run at the same time, often on two CPUs. */
 const DEFAULT_MEMBERS = 1;
 const MOST_MEMBERS = 9;
 
@@ -17,7 +17,7 @@ const ENDPOINTS = /^(https?:\/\/)?[^/\s]+:\d+\/?(,|$)/;
 
 const VARIABLE = /^([A-Z_][A-Z0-9_]*)=(.*)$/;
 
-/** `flag` is for errors, and `env` has the ETCDCTL_* variables for endpoints. */
+/** Parses one side. `flag` is used in error messages, and `env` provides the ETCDCTL_* variables for a running cluster. */
 export function parseSide(text: string, flag: string, env: Variables): TargetSpec {
   const [what, ...words] = wordsOf(text.trim());
   if (what === undefined || what === '' || what.startsWith('-')) {
@@ -67,7 +67,7 @@ export function parseSide(text: string, flag: string, env: Variables): TargetSpe
   return { kind: 'etcd', binary: what, ...shared };
 }
 
-/** The names of the flags and settings in which two sides differ, without their values. Undefined unless they start the same program. */
+/** Lists the flags and settings that differ between two sides, without their values. Undefined unless both start the same program. */
 export function changesBetween(baseline: string, candidate: string): string[] | undefined {
   const [program = '', ...before] = wordsOf(baseline.trim());
   const [otherProgram, ...after] = wordsOf(candidate.trim());
@@ -76,7 +76,7 @@ export function changesBetween(baseline: string, candidate: string): string[] | 
   return [...new Set(changed.map((word) => word.split('=')[0]!))];
 }
 
-/** A space ends a word, unless it is a part of a path that exists: `/mnt/new disk/etcd` or `data-root=/mnt/new disk`. */
+/** Splits on spaces, except within an existing path such as `/mnt/new disk/etcd` or `data-root=/mnt/new disk`. */
 function wordsOf(text: string): string[] {
   if (text === '') return [];
   const ends = [...text.matchAll(/\s+|$/g)].map(({ index }) => index);
@@ -85,7 +85,7 @@ function wordsOf(text: string): string[] {
   return [text.slice(0, end), ...wordsOf(text.slice(end).trimStart())];
 }
 
-/** TLS and the user of a running cluster. Errors never quote a word, because it may be a part of a password. */
+/** Parses the TLS and login settings for a running cluster. Errors never quote the input, because it may contain part of a password. */
 function accessOf(words: readonly string[], flag: string, env: Variables): ConnectionSettings {
   const typed = new Map<string, string>();
   for (const [i, word] of words.entries()) {

@@ -1,30 +1,30 @@
 /**
- * Cuts a profile into a slice that two sides get in turns. Whatever else the machine and its disk do for longer than a turn affects
- * both alike.
+ * Turns a profile into a short slice that alternates between the two sides. Any host or disk noise that outlasts a turn affects
+ * both sides equally.
  *
- * Source: Bulej et al., "Duet Benchmarking: Improving Measurement Accuracy in the Cloud" (2020), for the idea. Turns replace their
- * simultaneous load, because two loads would wait for each other's syncs, and for the CPUs of a small runner.
+ * Source of the idea: Bulej et al., "Duet Benchmarking: Improving Measurement Accuracy in the Cloud" (2020). The paper loads both
+ * sides simultaneously. Here they take turns, because they would otherwise contend for fsyncs and for the CPUs of a small runner.
  */
 import { fitProfile, measuredMs, type Profile, type Source, withPlainSources } from '../workload/index.ts';
 import { compacts, hasLaggingWatches } from '../runner/index.ts';
 import { sum } from '../results/stats/index.ts';
 
 /**
- * How long a side has the load before the other side gets it. Shorter turns would be filled with the last requests of the turn
- * before; longer ones let more of the machine's noise affect only one side.
+ * How long one side is loaded before the other takes over. Shorter turns would be dominated by requests left over from the
+ * previous turn. Longer turns let more host noise hit only one side.
  */
 const TURN_MS = 100;
-/** Each side has the load for half of the time. */
+/** Each side is loaded for half of the time. */
 export const LOADED_SHARE = 0.5;
 
-/** A compaction, or a watch that catches up, cannot pause for the turn of the other side. There one side follows the other. */
+/** Whether the sides can alternate. A compaction or a watcher that is catching up cannot be paused, so those scenarios run sequentially. */
 export function takesTurns(profile: Profile): boolean {
   return !compacts(profile) && !hasLaggingWatches(profile);
 }
 
 /**
- * The first and the last turn are half as long. Both sides then have the load equally long and, on average, at the same time, so
- * that a machine that gets steadily slower favours none.
+ * Splits a profile into turns for one side. The first and last turns are half as long, so both sides are loaded for the same
+ * duration and around the same mean time. A host that steadily slows down then favors neither.
  */
 export function inTurns(profile: Profile, isFirst: boolean): Profile {
   const turns = 2 * Math.ceil(measuredMs(profile) / TURN_MS);
@@ -36,13 +36,13 @@ export function inTurns(profile: Profile, isFirst: boolean): Profile {
   return { ...profile, phases };
 }
 
-/** For each side. Assumed: leaves time for 15 pairs of three profiles in five minutes. */
+/** Load duration per side. Assumed: allows 15 pairs of three profiles in five minutes. */
 const SLICE_MS = 1_500;
-/** Assumed: enough for a median. A list of all objects is sent only once or twice, because it would displace the rest. */
+/** Assumed: enough requests for a median. A full list is sent only once or twice, because more would crowd out the other requests. */
 const LEAST_PER_S = 5;
 const LEAST_LISTS_PER_S = 1;
 
-/** A user's profile as one short phase at its mean level, in which every source has its turn. */
+/** Condenses a custom profile into one short phase at its mean level, in which every source sends requests. */
 export function condensed(given: Profile): Profile {
   const profile = withPlainSources(given);
   const loaded = profile.phases.filter((phase) => phase.kind !== 'pause');
@@ -59,7 +59,10 @@ export function condensed(given: Profile): Profile {
   return { ...profile, warmup: 0, actions: [], phases, sources };
 }
 
-/** `spread`, from 0 to 1, gives each rare source its own rate, so that they do not all send at the same moments. */
+/**
+ * Adjusts a source's arrivals to fit a slice. `spread` (0 to 1) gives each rare source a different rate, so that they do not send
+ * in lockstep.
+ */
 function withinSlice({ model, arrivals }: Source, durationMs: number, spread: number): Source['arrivals'] {
   const least = (model === 'list' || model === 'list-keys' ? LEAST_LISTS_PER_S : LEAST_PER_S) * (1 + spread / 2);
   if (arrivals.kind === 'recorded') {
@@ -76,7 +79,7 @@ function withinSlice({ model, arrivals }: Source, durationMs: number, spread: nu
     : arrivals;
 }
 
-/** An operation that waited would go on in the turn of the other side, and long after the slice. */
+/** Removes the delays within an operation, which would make it run into the other side's turn and past the end of the slice. */
 function withoutWaits(source: Source): Source {
   if (source.model === 'pod') return { ...source, bindAfter: 0, statusEvery: 0, runFor: 0 };
   return source.model === 'lease' ? { ...source, keepAliveEvery: 0 } : source;

@@ -1,4 +1,4 @@
-/** Runs or gates over time: each metric by date, and where it changed. */
+/** Builds the history of runs or gates: each metric over time, and its change points. */
 import { definedOf } from '../../common/base/defined.ts';
 import { figureAt, type Run } from '../results/run/index.ts';
 import type { GateDocument, History, HistoryEntry, Series, Trend } from '../results/gate.ts';

@@ -1,4 +1,4 @@
-/** The results of `gate` and `compare`, and their history, as they are stored. */
+/** The stored formats of `gate` and `compare` results, and of their histories. */
 import { LatencySchema } from './run/latency.ts';
 import { z } from 'zod';
 import { StatedClusterSchema } from './run/cluster.ts';
@@ -9,99 +9,105 @@ export const SIDES = ['baseline', 'candidate'] as const;
 export type Side = (typeof SIDES)[number];
 
 const MetricResultSchema = object({
-  /** `candidate`: something went wrong that no metric shows. */
+  /** The metric's key, or `candidate` for a fault that no metric shows. */
   metric: text,
   verdict,
-  /** `warn`: the metric never decides the gate. */
+  /** `warn`: the metric never affects the verdict. */
   action: z.enum(['fail', 'warn']),
   text,
-  /** For a metric of the stage in which both sides stay up: its rounds. */
+  /** The number of pairs, or the number of rounds for a cluster metric. */
   pairs: number,
-  /** Medians. */
+  /** The median of each side. */
   ...fields(number.optional(), ...SIDES),
-  /** Candidate / baseline within a pair, with its 95 % interval. */
+  /** The mean candidate / baseline ratio per pair, with its 95% confidence interval. */
   ratio: number.optional(),
   interval: z.tuple([number, number]).readonly().optional(),
-  /** It fails if it is shown to be worse by more than `smallestEffect`. A pass rules out `margin`, or without one `smallestEffect`. */
+  /** `smallestEffect` is the threshold for a fail. A pass rules out `margin`, or `smallestEffect` if there is no margin. */
   ...fields(number.optional(), 'smallestEffect', 'margin'),
-  /** After a pass: the narrower of these two limits that is ruled out. */
+  /** Set on a pass: the tighter of those two bounds that was ruled out. */
   ruledOut: number.optional(),
-  /** The standard deviation of the ratio from pair to pair: 0.03 is about 3 %. */
+  /** The standard deviation of the ratio across pairs, where 0.03 is about 3%. */
   noise: number.optional(),
-  /** The smallest regression that this gate would have found in nine of ten cases: 0.08 is 8 %. Absent with too few pairs. */
+  /** The smallest regression that this gate would detect with 90% power, where 0.08 is 8%. Absent with too few pairs. */
   couldHaveSeen: number.optional(),
-  /** The rounds in which it was over its limit. Of pairs, only for a regression that comes and goes: those over twice the limit. */
+  /**
+   * The number of rounds that exceeded the threshold. For paired metrics, the number of outliers, set only for an intermittent
+   * regression.
+   */
   worseIn: number.optional(),
-  /** With `worseIn`: the largest ratio. A baseline below the metric's floor counts as the floor. */
+  /** The largest ratio, set together with `worseIn`. A baseline below the metric's floor is raised to the floor. */
   worstRatio: number.optional(),
-  /** After a pass: the candidate was shown to be better by more than `smallestEffect`. */
+  /** Set on a pass if the candidate was shown to be better by more than `smallestEffect`. */
   improved: flag.optional(),
-  /** The last day of an accepted regression that has raised the smallest effect. */
+  /** The expiry date of an accepted regression that raised the threshold. */
   acceptedUntil: text.optional(),
-  /** Gives only this metric's scenario to `--profile`. */
+  /** The `--profile` value that runs only this metric's scenario. */
   profile: text.optional(),
-  /** For a metric of the disks: the slowest member of the candidate. */
+  /** The candidate's slowest member. Set only for disk metrics. */
   member: text.optional(),
-  /** Why more pairs would not decide it. */
+  /** The reason why more pairs would not decide the metric. */
   obstacle: z.enum(['one-sided', 'generator']).optional(),
 }).refine(({ interval, ratio }) => interval === undefined || ratio !== undefined, 'a ratio is missing');
 export type MetricResult = z.infer<typeof MetricResultSchema>;
 
-/** Both sides, measured in turns. */
+/** One measurement of both sides. */
 const PairSchema = object({
-  /** By metric, and `generatorCpuShare` at the highest rate. What was not measured is absent. */
+  /** Values by metric, plus `generatorCpuShare` at max throughput. Metrics that were not measured are absent. */
   ...fields(z.record(text, number.optional()), ...SIDES),
-  /** The duration of a short write and its sync on the disk right before; absent without a local disk. */
+  /** The latency of a small write plus fsync, sampled just before the pair. Absent without a shared local disk. */
   diskMs: number.optional(),
-  /** How long measuring the pair took, with its restarts. */
+  /** The duration of the pair, including restarts. */
   durationS: number.optional(),
 });
 export type Pair = z.infer<typeof PairSchema>;
 
-/** One entry for each second of the load; null if it is unknown. `rssBytes` is that of the largest member. */
+/** One entry per second of the workload, or null if unknown. `rssBytes` is for the largest member. */
 const RoundSeriesSchema = object({
   ...fields(listOf(number.nullable()), 'longestMs', 'rssBytes'),
   /** The seconds in which a lease expired. */
   expiries: listOf(number),
 });
 
-/** Both sides, with three members each and the same load at the same time. */
+/** One cluster round: three members per side, with the same workload at the same time. */
 const RoundSchema = PairSchema.extend({ series: object(fields(RoundSeriesSchema, ...SIDES)) });
 export type Round = z.infer<typeof RoundSchema>;
 
 const SideSchema = object({
-  /** As it was typed. */
+  /** The `--baseline` or `--candidate` value as typed. */
   target: text,
-  /** As its members report it, if they started. */
+  /** The version that the members reported, if they started. */
   version: text.optional(),
-  /** These are only for started members. */
+  /** The remaining fields are only set for members that the gate started. */
   tls: flag.optional(),
   linkRttMs: number.optional(),
   snapshot: SnapshotSchema.optional(),
 });
 
-/** The first three are milliseconds for a request, and the others bytes. `blocked`: in sleeps and system calls. */
+/** The first three are in milliseconds per request, and the others in bytes. `blocked` is time in sleeps and syscalls. */
 const CostKindSchema = z.enum(['cpu', 'blocked', 'locks', 'heap', 'allocations']);
 export type CostKind = z.infer<typeof CostKindSchema>;
 
-/** A function of etcd, with the cost of all that it calls. The nearest caller is the first. */
+/** An etcd function with its cumulative cost. `callers` starts with the nearest caller. */
 const SuspectSchema = object({ name: text, ...fields(number, ...SIDES), callers: texts });
 export type Suspect = z.infer<typeof SuspectSchema>;
 
-/** `start` and `share` are parts of the candidate's cost. `change`, from -1 to 1, is the difference over the larger side. */
+/**
+ * A flame graph frame. `start` and `share` are fractions of the candidate's total cost. `change` (-1 to 1) is the difference
+ * between the sides, divided by the larger one.
+ */
 const FrameSchema = object({ name: text, ...fields(number, 'depth', 'start', 'share', 'change') });
 export type Frame = z.infer<typeof FrameSchema>;
 
-/** What etcd's profiler saw when the scenario of a failed metric ran once more. */
+/** The profile diff from rerunning a failed metric's scenario. */
 const ExplanationSchema = object({
   metric: text,
-  /** Why there are no profiles. */
+  /** The reason why profiling was skipped. */
   skipped: text.optional(),
   cost: CostKindSchema.optional(),
-  /** Those that grew most. Empty if none stands out. */
+  /** The functions that grew most. Empty if none stands out. */
   functions: listOf(SuspectSchema).optional(),
   frames: listOf(FrameSchema).optional(),
-  /** The paths of the profiles. */
+  /** The paths of the pprof files. */
   files: object(fields(text, ...SIDES)).optional(),
 });
 export type Explanation = z.infer<typeof ExplanationSchema>;
@@ -109,27 +115,30 @@ export type Explanation = z.infer<typeof ExplanationSchema>;
 export const GateSchema = documentOf('gate', {
   verdict,
   results: listOf(MetricResultSchema),
-  /** Inconclusive if a metric that follows the disk is, and the disk moved: by 0.3 if its slow times were 30 % slower than its fast ones. */
+  /**
+   * Disk stability. Inconclusive if disk noise can explain an inconclusive disk-bound metric. `moved` is 0.3 if slow fsyncs took
+   * 30% longer than fast ones.
+   */
   disk: object({ verdict, text, moved: number.optional() }),
   ...fields(SideSchema, ...SIDES),
   ...MEASUREMENT,
-  /** What was covered, and what must be done by hand. */
+  /** Coverage, warnings and manual cleanup steps. */
   notes: texts,
-  /** The place in `notes` of the one that says what was covered. */
+  /** The index of the coverage note in `notes`. */
   coverageNoteIndex: z.int().nonnegative().optional(),
   cluster: StatedClusterSchema.optional(),
-  /** Only if both sides start the same program: the flags and settings in which they differ. */
+  /** The flags and settings that differ between the sides. Set only if both start the same program. */
   changes: texts.optional(),
-  /** The built-in rules that `--rules` named, such as `upgrade`. */
+  /** The preset selected with `--rules`, such as `upgrade`. */
   preset: text.optional(),
   explanation: ExplanationSchema.optional(),
-  /** Every slice, so that other tools can judge again. */
+  /** The raw measurements, so that other tools can reanalyze them. */
   pairs: listOf(PairSchema).default([]),
   rounds: listOf(RoundSchema).optional(),
 });
 export type GateDocument = z.infer<typeof GateSchema>;
 
-/** One line for a file that follows the results over time. */
+/** Serializes a gate as one line of a history file. */
 export function historyLine({ pairs, rounds: _rounds, ...rest }: GateDocument): string {
   const explanation = rest.explanation && { ...rest.explanation, frames: undefined };
   return `${JSON.stringify({ ...rest, explanation, pairCount: pairs.length })}\n`;
@@ -137,7 +146,7 @@ export function historyLine({ pairs, rounds: _rounds, ...rest }: GateDocument): 
 
 export const SelfTestSchema = documentOf('gate-self-test', {
   verdict,
-  /** Each verdict has the number of gates that gave it. */
+  /** The total number of gates, and the number per verdict. */
   ...fields(number, 'gates', ...verdict.options),
   documents: listOf(GateSchema),
 });
@@ -145,28 +154,28 @@ export const SelfTestSchema = documentOf('gate-self-test', {
 export const ComparisonSchema = documentOf('comparison', {
   verdict,
   ...fields(text, ...SIDES),
-  /** Medians, and candidate / baseline unless the baseline is 0. */
+  /** The median of each side. `ratio` is candidate / baseline, and is absent if the baseline is 0. */
   figures: listOf(
     object({ name: text, path: text, ...fields(number, ...SIDES), ...fields(number.optional(), 'ratio', 'limit') }),
   ),
-  /** The response times of all runs of each side. */
+  /** The combined latency distribution of all runs on each side. */
   responseMs: object({ baseline: LatencySchema, candidate: LatencySchema }).optional(),
-  /** `change`: the figure that was judged. */
+  /** `change` is the metric that was tested, and its ratio. */
   reasons: listOf(object({ verdict, text, change: object({ name: text, ratio: number }).optional() })),
   notes: texts.optional(),
-  /** Absent if the figures were not judged. */
+  /** Absent if the metrics were not tested. */
   errorRates: object({ falseAlarms: number, missed: number }).optional(),
 });
 export type Comparison = z.infer<typeof ComparisonSchema>;
 export type Reason = Comparison['reasons'][number];
 
 const TrendSchema = object({
-  /** The path of a figure in a run, or a metric of the gate. */
+  /** The path of a value in a run, or the key of a gate metric. */
   metric: text,
-  /** One for each entry; of a gate, the candidate's. Null if it was not measured, or cut short. */
+  /** One value per entry (the candidate's, for a gate). Null if the metric was not measured or the result is incomplete. */
   values: listOf(number.nullable()).refine((values) => values.some(Boolean), 'no value is known'),
   baselines: listOf(number.nullable()).optional(),
-  /** That of the newest run. */
+  /** The limit that applied to the latest run. */
   limit: number.optional(),
   changes: listOf(object({ index: z.int().positive(), before: number, after: number })),
 });
@@ -175,13 +184,13 @@ export type Trend = z.infer<typeof TrendSchema>;
 const EntrySchema = object({ ...MEASUREMENT, verdict, version: text }).omit({ durationS: true, command: true });
 export type HistoryEntry = z.infer<typeof EntrySchema>;
 
-/** The runs of one profile, or all gates. The oldest comes first. */
+/** The runs of one profile, or all gates, oldest first. */
 const SeriesSchema = object({ name: text, entries: listOf(EntrySchema, 1), trends: listOf(TrendSchema) }).refine(
   ({ entries, trends }) => trends.every(({ changes }) => changes.every(({ index }) => index < entries.length)),
   'a change has no entry',
 );
 export type Series = z.infer<typeof SeriesSchema>;
 
-/** `warnings`: what was skipped. */
+/** `warnings` lists the results that were skipped. */
 export const HistorySchema = documentOf('history', { series: listOf(SeriesSchema, 1), warnings: texts });
 export type History = z.infer<typeof HistorySchema>;

@@ -1,4 +1,4 @@
-/** Histories: a folder of results, or the file to which `gate --history` appends. What is damaged is skipped with a warning. */
+/** Reads and writes histories: a directory of results, or a `gate --history` file. Corrupt entries are skipped with a warning. */
 import { existsSync, statSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,15 +18,15 @@ interface StoredHistory {
   readonly warnings: readonly string[];
 }
 
-/** Only a line of a gate's history has this field. */
+/** Matches a line of a gate history, the only format that has `pairCount`. */
 const GATE_LINE = /^.*"kind": ?"gate".*"pairCount"/m;
 const LINE_START = '{"schemaVersion":1,"kind":"gate"';
 
 const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
-/** Not a pipe or a terminal, which cannot be read back. */
+/** Excludes pipes and terminals, which cannot be read back. */
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
-/** Whether the path holds several results. The folder of one assessment counts as one. */
+/** Whether the path holds several results. An assessment's directory counts as one result. */
 export async function isHistory(path: string): Promise<boolean> {
   if (isFolder(path)) {
     const isOneResult = ['run.json', 'report.html'].some((name) => existsSync(join(path, name)));
@@ -36,7 +36,7 @@ export async function isHistory(path: string): Promise<boolean> {
   return text.trim().includes('\n') && GATE_LINE.test(text);
 }
 
-/** Throws UsageError if there is something in it, but no run or gate. */
+/** Throws UsageError if the path is not empty but contains no run or gate. */
 export async function readHistory(path: string): Promise<StoredHistory> {
   if (!existsSync(path))
     throw new UsageError(`${path} does not exist: pass the directory that etcdmark run --output writes to`);
@@ -47,13 +47,13 @@ export async function readHistory(path: string): Promise<StoredHistory> {
         .flatMap((line, i) =>
           line.trim() === '' ? [] : { name: `${path}, line ${i + 1}`, read: (name: string) => parseResult(line, name) },
         );
-  // A copy of a result is no second measurement.
+  // Deduplicate, because a copy of a result is not a second measurement.
   const results = new Map<string, Dated>();
   const problems: string[] = [];
   for (const { name, read } of parts) {
     try {
       const result = await read(name);
-      // The seconds are most of a run, and those of a year of nights would not fit into memory.
+      // Drop the per-second data. It is most of a run's size, and a year of nightly runs would not fit into memory.
       const dated =
         result.kind === 'gate' ? [result] : runsIn(result).map((run) => ({ ...run, series: [], samples: [] }));
       if (dated.length === 0) problems.push(`${name} is not a run or gate result`);
@@ -73,7 +73,7 @@ async function resultsIn(folder: string): Promise<string[]> {
   return [...directories, ...files.map((name) => join(folder, name))];
 }
 
-/** The warnings about a file that a gate will append to. Throws UsageError if a new line would damage it. */
+/** Checks a history file before a gate appends to it, and returns any warnings. Throws UsageError if appending would corrupt the file. */
 export async function checkGateHistory(path: string): Promise<readonly string[]> {
   if (!isFile(path)) return [];
   const text = await readResultText(path);
@@ -84,7 +84,7 @@ export async function checkGateHistory(path: string): Promise<readonly string[]>
 }
 
 export async function addToGateHistory(path: string, gate: GateDocument): Promise<void> {
-  // After a line that was cut off, the new one must start on its own.
+  // If the last line is truncated, start a new line.
   const isMidLine = isFile(path) && /[^\n]/.test((await readResultText(path)).slice(-1));
   await appendLine('--history', path, `${isMidLine ? '\n' : ''}${historyLine(gate)}`);
 }

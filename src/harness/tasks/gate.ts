@@ -1,4 +1,4 @@
-/** Decides whether a candidate is worse than a baseline, from slices measured alternately on this machine. */
+/** The gate task: benchmarks a candidate against a baseline on this host, and decides whether it regressed. */
 import { existsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,7 +44,7 @@ import { MEMBER_OPTIONS, memberSpec } from './target-options.ts';
 import { profilesOf, statedCluster, withDefaults, without } from './your-cluster.ts';
 
 const EXPLAIN = toggle('--explain', 'Profile a regression even on a running cluster; --no-explain disables profiling');
-/** Undefined unless it is given. */
+/** Like a toggle, but undefined if the flag is not given. */
 const EXPLAIN_OPTION: Option<boolean | undefined> = {
   ...EXPLAIN,
   read: (texts) => (texts.length === 0 ? undefined : EXPLAIN.read(texts)),
@@ -85,7 +85,7 @@ export const GATE_OPTIONS = {
   liveEtcdAtRisk: LIVE_ETCD_OPTION,
 };
 
-/** Without `output`, the profiles go to a temporary folder. */
+/** Without `output`, pprof files go to a temporary directory. */
 type GateArgs = Omit<Values<typeof GATE_OPTIONS>, 'output'> & { readonly output: string | undefined };
 
 export async function gateTask(given: GateArgs, context: TaskContext): Promise<GateDocument> {
@@ -110,7 +110,7 @@ export async function gateTask(given: GateArgs, context: TaskContext): Promise<G
       'auth= cannot be combined with --snapshot, because a backup has its own users: remove one of them',
     );
   }
-  // A started side can have TLS like a running one, but not its data or its network.
+  // A started side can match a running cluster's TLS, but not its data or its network.
   const unusable = [
     ...(started.length < typed.length ? (['snapshot', 'linkRttMs'] as const) : []),
     ...(started.length === 0 ? (['tls'] as const) : []),
@@ -138,7 +138,7 @@ async function gateOf(
   const own = [...new Set(args.profile)].filter((name) => !isOfGate(name));
   const loads = profilesOf({ ...args, profile: own }, context);
   const plan = planGate({ ...args, loads, launcher: await pinningLauncher() }, parsed);
-  // A rules file of that name keeps working.
+  // A rules file named `upgrade` takes precedence over the preset.
   const isUpgrade =
     args.rules === UPGRADE_PRESET && statSync(UPGRADE_PRESET, { throwIfNoEntry: false })?.isFile() !== true;
   const { rulesFor, notes } = rulesOf(args, plan, isUpgrade, context);
@@ -212,14 +212,14 @@ function contentBytes({ databaseBytes, scenarios }: GatePlan): number {
   return databaseBytes + preloadedBytes(scenarios.map(({ profile }) => profile));
 }
 
-/** The side's own flags come last, so that they win. */
+/** Adds the flags that the plan needs. The side's own flags come last, so that they take precedence. */
 function withFlags(side: TargetSpec, plan: GatePlan): TargetSpec {
   if (side.kind === 'endpoints') return side;
   const flags = [...plan.scenarios.flatMap(({ profile }) => profile.memberFlags), ...(side.flags ?? [])];
   return { ...side, flags: withRoomFor(contentBytes(plan), flags, plan.backup && 'a smaller backup') };
 }
 
-/** In the pairs, each member has its data and a copy of it. They are gone when the stage begins. */
+/** Checks free space. During the pairs, each member needs room for its data and one copy. Both are deleted before the cluster stage. */
 function assertSpace(sides: readonly TargetSpec[], plan: GatePlan): void {
   const ofStage =
     plan.stage && sum(dryRun({ profile: plan.stage.profile, seed: 1 }).sources, (one) => one.writtenBytes ?? 0);
@@ -299,7 +299,7 @@ function rulesOf(
   return { rulesFor: (metrics) => of(metrics).rules, notes: of([]).notes };
 }
 
-/** Passes the data of a file to `read`, whose mistakes get their line. */
+/** Passes a file's parsed data to `read`, and adds line numbers to any validation error. */
 type YamlReader = <T>(read: (data: unknown, file: string) => T) => T;
 
 function yamlReader(file: string | undefined, flag: string): YamlReader | undefined {

@@ -1,4 +1,4 @@
-/** Lets `--etcd` and the sides of a gate name a version of etcd, which is then downloaded. */
+/** Lets `--etcd`, `--baseline` and `--candidate` name an etcd version, which is then downloaded. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { releasedEtcd, RELEASES_URL } from '../cluster/index.ts';

@@ -1,4 +1,4 @@
-/** Comparisons of stored runs in words: in pairs, and of the newest run with its history. */
+/** Messages for `compare`, both for pairs of runs and for the latest run against its history. */
 import type { PairNote, PairReason } from '../judge/gate/compare.ts';
 import type { Noise } from '../judge/gate/machine-speed.ts';
 import type { NightNote, NightReason } from '../judge/gate/newest.ts';
@@ -23,7 +23,7 @@ export function runText(run: Run): string {
   return `${run.profile.name} on ${targetText(run)}, ${formatInstant(run.startedAt)}`;
 }
 
-/** The conditions whose values cannot be shown as they are. */
+/** Formatters for the conditions whose values are not plain strings or numbers. */
 const CONDITIONS: Readonly<Partial<Record<string, (value: never) => string>>> = {
   disk: ({ model, place }: Record<string, string | null>) => `${model ?? 'a disk'} at ${place}`,
   cluster: (cluster: StatedCluster) => clusterText(cluster) ?? 'default',

@@ -1,4 +1,4 @@
-/** The rulings of a gate in words. */
+/** Messages for a gate's results, faults and next steps. */
 import { shellWord } from '../../common/base/shell.ts';
 import type { MetricRuling } from '../judge/gate/decide.ts';
 import type { DiskRuling } from '../judge/gate/disk-noise.ts';
@@ -148,7 +148,7 @@ function ruleKeys(metrics: readonly string[]): string {
   return metrics.length > MAX_KEYS ? countOf(metrics.length, 'metric') : metrics.join(', ');
 }
 
-/** `changes`: what the sides differ in, if they are the same program. There is no commit to find then. */
+/** `changes` lists the differences between two sides that run the same program. In that case, there is no commit to bisect. */
 export function nextStepText(step: NextStep, changes?: readonly string[]): string {
   return step.id === 'bisect' && changes ? sameProgramText(changes, step.metrics) : worded(STEP, step, undefined);
 }

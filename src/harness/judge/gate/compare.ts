@@ -1,4 +1,4 @@
-/** Stored Runs side by side: which figures changed, and whether that can be told from noise. */
+/** Compares pairs of stored runs: which metrics changed, and whether the change stands out from noise. */
 import { figureAt, worstVerdict, type Run, type Verdict } from '../../results/run/index.ts';
 import { logRatios, ratioOf } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
@@ -38,7 +38,10 @@ export interface ComparedRuns<Reason, Note> {
   readonly notes: readonly Note[];
 }
 
-/** A pass rules out these changes. None is below 5 %, because results on hosted CI runners vary by 2.66 % (coefficient of variation). */
+/**
+ * The metrics and thresholds that a pass must meet. No threshold is below 5%, because results on hosted CI runners have a
+ * coefficient of variation of 2.66%.
+ */
 const DECIDING = [
   { ...P50, step: 0.05 },
   { ...P99, step: 0.1 },
@@ -48,7 +51,7 @@ const DECIDING = [
 /** With four pairs, one comparison in five could be a false alarm. */
 const LEAST_PAIRS = 5;
 
-/** `runs`: one or more pairs, each with the baseline first. `isMachineChanged`: each side may have its own machine. */
+/** Compares `runs`, which alternate between baseline and candidate. With `isMachineChanged`, the two sides may be on different hosts. */
 export function compareStored(runs: readonly Run[], isMachineChanged = false): ComparedRuns<PairReason, PairNote> {
   const [baselines, candidates] = [runs.filter((_, i) => i % 2 === 0), runs.filter((_, i) => i % 2 === 1)];
   const pairs = baselines.length;
@@ -56,7 +59,7 @@ export function compareStored(runs: readonly Run[], isMachineChanged = false): C
   const withinSides = [baselines, candidates].flatMap((side) => differences(side, MACHINE));
   const loads = runs.map((run) => loadDifferences(runs[0]!, run)).find((found) => found.length > 0) ?? [];
   const unlike = [...loads, ...(isMachineChanged ? withinSides : machines)];
-  // The rates of a gate, or the nearest with which so few pairs can fail.
+  // Use the default error rates, or the closest ones at which this few pairs can still fail.
   const reachable = DECIDING.length * minPValue(Math.max(pairs, LEAST_PAIRS));
   const errorRates = { ...ERROR_RATES, falseAlarms: Math.max(ERROR_RATES.falseAlarms, reachable) };
   const reasons: PairReason[] = [
@@ -87,13 +90,13 @@ function judgePairs(baselines: readonly Run[], candidates: readonly Run[], error
     ...faults,
     ...unusable([...baselines, ...candidates]),
     ...judgeFigures(DECIDING.map(paired), errorRates),
-    // Each alone: corrected for their number, several bad ones would excuse each other.
+    // Test each secondary metric separately. With a multiple-testing correction, several regressions would mask each other.
     ...details.flatMap((one) => judgeFigures([paired(one)], errorRates)),
   ];
 }
 
 function judgeFigures(metrics: readonly ComparedMetric[], errorRates: ErrorRates): PairReason[] {
-  // Bonferroni's correction. A pass needs none, because every metric must pass.
+  // Apply the Bonferroni correction to fails. A pass needs no correction, because every metric must pass.
   const alpha = { fail: errorRates.falseAlarms / metrics.length, pass: errorRates.missed };
   return metrics.map((metric) => {
     const measured = logRatios(metric.pairs).length;
@@ -104,7 +107,7 @@ function judgeFigures(metrics: readonly ComparedMetric[], errorRates: ErrorRates
   });
 }
 
-/** Runs whose figures do not show the target. */
+/** Reports runs whose metrics do not reflect the target: incomplete runs, and runs limited by the load generator. */
 function unusable(runs: readonly Run[]): PairReason[] {
   const counts = [
     { id: 'saturated-runs', count: runs.filter((run) => run.generator.saturated).length },

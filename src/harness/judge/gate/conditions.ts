@@ -1,15 +1,15 @@
-/** What runs must have in common before a difference between them says anything about etcd. */
+/** The conditions that runs must share for a difference between them to be attributable to etcd. */
 import type { Run, Volume } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 
-/** Two values are equal if their JSON is. */
+/** Maps the name of each condition to its getter. Values are compared as JSON. */
 export type Conditions = Readonly<Record<string, (run: Run) => unknown>>;
 
-/** Each of the `values` once. */
+/** A condition in which the runs differ. `values` has no duplicates. */
 export type Difference = Ruling<'differs', { verdict: 'inconclusive'; condition: string; values: unknown[] }>;
 
-/** Equals every value. Earlier releases stored no volume, and a history must outlast an upgrade. */
+/** A placeholder that matches any value. Earlier releases stored no volume, and histories must survive an upgrade. */
 const NOT_STORED = '';
 
 function ofVolume(read: (volume: Volume) => unknown): Conditions[string] {
@@ -26,7 +26,7 @@ export const MACHINE: Conditions = {
   'CPU limit': (run) => run.environment.cpuLimit,
   kernel: (run) => run.environment.kernel,
   'disk model': (run) => run.target.diskModel,
-  // The name of a device can change with each boot.
+  // Prefer the mount point, because device names can change on each boot.
   disk: ofVolume((one) => ({ model: one.model ?? one.class, place: one.mountPoint ?? one.device })),
   'file system': ofVolume(({ filesystem }) => filesystem),
 };
@@ -43,17 +43,17 @@ const SETUP: Conditions = {
   'number of clients': (run) => run.profile.clients,
 };
 
-/** Assumed: random arrivals change the rate of one profile by less. */
+/** Assumed: random arrivals change a profile's request count by less than this. */
 const SAME_LOAD_SHARE = 0.1;
 
-/** Empty if the two runs were given the same load. Of one that was cut short, only the setup is known. */
+/** Lists the differences between the workloads of two runs. For an incomplete run, only the setup is compared. */
 export function loadDifferences(a: Run, b: Run): Difference[] {
   const setup = differences([a, b], SETUP);
   if (setup.length > 0 || a.partial || b.partial) return setup;
   const plannedS = (run: Run): number =>
     run.schedule?.plannedS ?? (sum(run.phases ?? [], ({ durationS }) => durationS) || run.durationS);
   const isFar = (of: (run: Run) => number): boolean => Math.abs(of(a) - of(b)) > SAME_LOAD_SHARE * of(b);
-  // The rate of a closed loop is a result.
+  // In a closed loop, the request count is an outcome, not a setting.
   const isOtherCount = b.profile.loop !== 'closed' && isFar(({ total }) => total.scheduled);
   return differences([a, b], {
     ...(isOtherCount && { 'number of requests': ({ total }) => total.scheduled }),

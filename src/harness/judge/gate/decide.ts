@@ -1,4 +1,4 @@
-/** Decides a gate from what it has measured so far. */
+/** Computes a gate's verdict from its measurements so far. */
 import { normalQuantile } from '../../../common/base/normal-quantile.ts';
 import type { Pair, Side } from '../../results/gate.ts';
 import { worstVerdict, type Verdict } from '../../results/run/index.ts';
@@ -25,17 +25,17 @@ import {
   type PairedMetric,
 } from './worse.ts';
 
-/** By how many standard errors a change must clear a limit, so that nine of ten gates show it. */
+/** Returns how many standard errors a change must be from a bound for the test to have 90% power. */
 export function neededErrors(alpha: number): number {
   return normalQuantile(0.9) - normalQuantile(alpha);
 }
 
-/** `doubt` counts only if the verdict is inconclusive. */
+/** The judge's result for one metric. `doubt` only applies if the verdict is inconclusive. */
 export type MetricRuling =
   | Ruling<'no-ratio' | 'generator' | 'rounds', MetricFigures & { doubt?: undefined }>
   | Ruling<'ratio', MetricFigures & { doubt: 'noise' | 'few-pairs' }>;
 
-/** A stage that was not planned is absent. One that was planned and did not run is empty. */
+/** A gate's measurements. A stage is absent if it was not planned, and empty if it was planned but did not run. */
 export interface Evidence {
   readonly pairs?: readonly Pair[] | undefined;
   readonly rounds?: readonly Pair[] | undefined;
@@ -50,7 +50,7 @@ export interface Decision {
   readonly disk: DiskRuling & { readonly verdict: Verdict };
 }
 
-/** Metrics that neither side measured are left out. */
+/** Decides the gate, ignoring metrics that neither side measured. */
 export function decide(evidence: Evidence, rules: readonly Rule[]): Decision {
   const { pairs = [], rounds = [] } = evidence;
   const results = [
@@ -69,15 +69,15 @@ export function decide(evidence: Evidence, rules: readonly Rule[]): Decision {
   return { verdict, results, faults, disk: { ...disk, verdict: blamesDisk ? 'inconclusive' : 'pass' } };
 }
 
-/** It keeps the gate from passing, and more measurements can change that. */
+/** Whether a metric blocks a pass and more measurements could change that. */
 export function isUndecided({ action, verdict, obstacle }: MetricFigures): boolean {
   return action === 'fail' && verdict === 'inconclusive' && obstacle === undefined;
 }
 
-/** What the tests say about one metric. `count` is the number of pairs or rounds that they used. */
+/** The test outcome for one metric. `count` is the number of pairs or rounds used. */
 export type Tested = Pick<MetricFigures, 'verdict' | 'ruledOut' | 'obstacle'> & { readonly count: number };
 
-/** The verdict alone, without the figures that only describe it. */
+/** Computes only the verdict, without the descriptive statistics. */
 export function testPairs(rule: Rule & PairedMetric, pairs: readonly Pair[]): Tested {
   const count = logRatios(flooredPairs(rule)).length;
   const alpha = pairsAlpha(count);
@@ -112,7 +112,7 @@ function judgeRounds(rule: Rule & PairedMetric, rounds: readonly Pair[]): Metric
   const count = rule.pairs.filter(
     ({ baseline, candidate }) => baseline !== undefined && candidate !== undefined,
   ).length;
-  // Three rounds are all within the margin by chance in one gate of eight. So a pass also needs their mean within the threshold.
+  // Three rounds all fall within the margin by chance in one of eight gates, so a pass also needs their mean to be within the threshold.
   const isMeanOver = meanExcess(rule) > 0;
   const verdict = worstVerdict([
     judgeMetric(rule, ROUNDS_ALPHA),
@@ -146,7 +146,10 @@ function improvement(metric: PairedMetric, verdict: Verdict, alpha: Alpha): Pick
   return verdict === 'pass' && pWorse(mirrored(metric)) <= alpha.pass ? { improved: true } : {};
 }
 
-/** A figure of 0 on both sides means that they do not have it, such as the bytes between the members of one. With a floor it is a result. */
+/**
+ * Attaches the measured values to each rule, and drops the rules without any. Zero on both sides means "not applicable", such as
+ * peer traffic for a single member, unless the metric has a floor.
+ */
 export function measuredRules(pairs: readonly Pair[], rules: readonly Rule[]): (Rule & PairedMetric)[] {
   return rules.flatMap((rule) => {
     const metric = metricOf(rule.metric);
@@ -156,7 +159,7 @@ export function measuredRules(pairs: readonly Pair[], rules: readonly Rule[]): (
     }));
     const isResult = (value: number | undefined): boolean => Boolean(value === 0 ? metric.floor : value);
     const isMeasured = figures.some(({ baseline, candidate }) => isResult(baseline) || isResult(candidate));
-    // Spreading both would give each rule another shape, which makes the tests on them many times slower.
+    // Spreading both objects would give each rule a different V8 shape, which makes the tests many times slower.
     const { name, better, limitMs = 0, floor = 0 } = metric;
     return isMeasured ? [{ name, better, limitMs, floor, pairs: figures, ...rule }] : [];
   });
@@ -167,19 +170,22 @@ function medianOf(pairs: readonly Pair[], side: Side, figure: string): number | 
   return values.length === 0 ? undefined : median(values);
 }
 
-/** A side whose generator was at its limit could do more. Such a candidate can only pass, and only against a baseline that could not. */
+/**
+ * Whether the throughput verdict reflects the load generator instead of etcd. A candidate with a saturated generator could have
+ * done more, so it can pass but not fail, and only if the baseline's generator was not saturated.
+ */
 function isRateOfGenerator(pairs: readonly Pair[], verdict: Verdict): boolean {
   const isLimited = (side: Side): boolean =>
     (medianOf(pairs, side, 'generatorCpuShare') ?? 0) > DEFAULT_THRESHOLDS.generatorCpu.value;
   return isLimited('candidate') && (isLimited('baseline') || verdict === 'fail');
 }
 
-/** Passes if no gate of equal sides failed, and one passed. */
+/** A self-test passes if none of its gates failed and at least one passed. */
 export function selfTestVerdict({ pass, fail }: Record<Verdict, number>, isCutShort: boolean): Verdict {
   return fail > 0 ? 'fail' : pass > 0 && !isCutShort ? 'pass' : 'inconclusive';
 }
 
-/** Metrics that only warn do not count. */
+/** Combines all results into one verdict, ignoring warn-only metrics. */
 function gateVerdict(results: readonly MetricFigures[], faults: readonly FaultRuling[]): Verdict {
   const deciding = [
     ...results.filter(({ action }) => action === 'fail'),

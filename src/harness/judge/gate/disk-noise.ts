@@ -1,20 +1,20 @@
-/** Whether the disk kept its speed during a gate. */
+/** Checks whether disk latency was stable during a gate. */
 import type { Pair } from '../../results/gate.ts';
 import { ascending, interpolatedQuantile } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { metricOf, type Rule } from './metrics.ts';
 
-/** `moved` is 0.3 if the slow probes took 30 % longer than the fast ones. */
+/** `moved` is 0.3 if the slow fsync samples took 30% longer than the fast ones. */
 export type DiskRuling =
   | Ruling<'unprobed', { moved?: undefined }>
   | Ruling<'few-probes' | 'steady' | 'noisy', { probes: number; fastMs: number; slowMs: number; moved?: number }>;
 
-/** With fewer probes, the slowest and the fastest tenth are single probes. */
+/** With fewer samples, p10 and p90 each rest on a single sample. */
 const LEAST_PROBES = 10;
 
 /**
- * Tells how much the disk moved. The sides take turns of a tenth of a second, so that a disk that moves affects both alike. It
- * cannot make the candidate look worse, but it makes the noise larger.
+ * Measures how much disk latency varied. The sides alternate every 100 ms, so the variation affects both equally. It adds noise,
+ * but cannot bias the result against the candidate.
  */
 export function diskSteadiness(pairs: readonly Pair[], rules: readonly Rule[]): DiskRuling {
   const probesMs = ascending(pairs.flatMap(({ diskMs }) => diskMs ?? []));

@@ -1,4 +1,4 @@
-/** What goes wrong on a side of a gate only now and then. It has no size that could be compared, so it is counted. */
+/** Detects and judges sporadic faults in a gate. Faults have no magnitude to compare, so they are counted. */
 import type { Latency, Verdict } from '../../results/run/index.ts';
 import { binomialUpperTail } from '../../results/stats/index.ts';
 import { longestMs } from '../disk/bounds.ts';
@@ -7,7 +7,10 @@ import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { Side } from '../../results/gate.ts';
 
-/** `broken` ends the gate. After `unserved`, which a busy machine can cause, the pair is repeated. The others leave it usable. */
+/**
+ * A `broken` fault ends the gate. An `unserved` fault, which a busy host can cause, makes the gate retry the pair. Other faults
+ * leave the pair usable.
+ */
 export type Fault = { readonly kind: 'broken' | 'unserved' | 'errors' | 'stall' | 'election' } & (
   | Ruling<'bad-backup' | 'no-start' | 'no-service' | 'ended' | 'wrong-answer' | 'late-watch', { message: string }>
   | Ruling<'failed-requests', { failed: number; scheduled: number; errorCodes: readonly string[] }>
@@ -18,7 +21,7 @@ export type Fault = { readonly kind: 'broken' | 'unserved' | 'errors' | 'stall' 
 
 export type SideFault = Fault & { readonly side: Side };
 
-/** `own` and `others` count the faults of one kind: of the candidate, and of the baseline. */
+/** `own` counts the candidate's faults of one type, and `others` counts the baseline's. */
 export type FaultRuling = { readonly verdict: Verdict } & (
   | Ruling<'fault', { last: SideFault; own: number; others: number }>
   | Ruling<'cut-short'>
@@ -32,32 +35,35 @@ interface Answers {
   readonly lateWatches?: readonly string[];
 }
 
-/** Of one slice. */
+/** Finds the most serious fault in the responses of one slice. */
 export function faultOfAnswers({ total, operations, violations, lateWatches = [] }: Answers): Fault | undefined {
   const { scheduled, errorCodes } = total;
   if (violations.length > 0) return { id: 'wrong-answer', kind: 'broken', message: violations[0]! };
   if (lateWatches.length > 0) return { id: 'late-watch', kind: 'broken', message: lateWatches[0]! };
   const fault = { id: 'failed-requests', failed: scheduled - total.completed, scheduled, errorCodes } as const;
-  // A rare kind of request that always fails would otherwise only be missing from the result.
+  // A rare request type that always fails would otherwise just be missing from the result.
   const lacksKind = Object.values(operations).some(({ completed }) => completed === 0);
   const isUnserved = lacksKind || fault.failed > DEFAULT_THRESHOLDS.mostErrorShare.value * scheduled;
   if (isUnserved) return { ...fault, kind: 'unserved' };
   return errorCodes.length > 0 ? { ...fault, kind: 'errors' } : undefined;
 }
 
-/** The syncs of one side's log in a slice. */
+/** The WAL fsyncs of one side in a slice. */
 export interface Syncs {
   readonly writes: number;
-  /** Undefined without metrics. */
+  /** Undefined if the members expose no metrics. */
   readonly syncs: number | undefined;
-  /** No two writes were in flight together, so none could share a sync. */
+  /** True if writes never overlapped, so that no two could share an fsync. */
   readonly isSerial: boolean;
 }
 
-/** Assumed: the counters of writes and syncs are not read at the same instant. */
+/** Assumed: allows for the write and fsync counters not being read at the same instant. */
 const LEAST_SYNCS_PER_SERIAL_WRITE = 0.9;
 
-/** Fewer syncs look like an improvement in every metric. If the baseline leaves them out too, that is the user's choice. */
+/**
+ * Detects a candidate that skips WAL fsyncs, which would look like an improvement in every metric. If the baseline skips them
+ * too, that is the user's choice.
+ */
 export function faultOfSyncs(baseline: Syncs, candidate: Syncs): Fault | undefined {
   const needed = ({ writes, isSerial }: Syncs): number => (isSerial ? LEAST_SYNCS_PER_SERIAL_WRITE * writes : 1);
   const { writes, syncs = Infinity } = candidate;
@@ -73,26 +79,26 @@ export function faultsOfMember(member: string, syncsAndCommits: readonly Latency
 }
 
 /**
- * A machine that is too busy is as likely to disturb either side. Nine faults of one side and none of the other are less likely than
- * this. It is below one in a hundred, because the faults are judged again and again.
+ * The significance level for blaming one side. An overloaded host is equally likely to disturb either side, and nine faults
+ * against none are less likely than this. The level is below 1% because faults are tested repeatedly.
  */
 const CHANCE_OF_ONE_SIDE = 0.002;
-/** Assumed: up to this many times the faults of the baseline, both sides suffer from the same cause. */
+/** Assumed: up to this multiple of the baseline's faults, both sides have the same cause. */
 export const SAME_CAUSE_FACTOR = 2;
 
-/** Whether `faults` show that this one is the side's own, and not the machine's. */
+/** Whether `faults` show that the side, rather than the host, caused this fault. */
 export function isToBlame({ side, kind }: SideFault, faults: readonly SideFault[]): boolean {
   const alike = faults.filter((fault) => fault.kind === kind);
   const own = alike.filter((fault) => fault.side === side).length;
   return kind === 'broken' || isOneSided(own, alike.length - own);
 }
 
-/** Whether chance would hardly give one side so many more than the other. */
+/** Whether one side has more faults than chance explains. */
 function isOneSided(own: number, others: number): boolean {
   return binomialUpperTail(own + others, 0.5, own) < CHANCE_OF_ONE_SIDE;
 }
 
-/** One verdict on the candidate for each kind of fault that occurred. */
+/** Returns one verdict on the candidate for each type of fault that occurred. */
 export function judgeFaults(faults: readonly SideFault[], isCutShort = false): FaultRuling[] {
   const reasons = [...new Set(faults.map(({ kind }) => kind))].map((kind): FaultRuling => {
     const of = (side: Side): SideFault[] => faults.filter((fault) => fault.kind === kind && fault.side === side);

@@ -1,11 +1,11 @@
-/** Which of etcd's functions cost more in the candidate, from the stacks that its profiler has sampled on both sides. */
+/** Finds the etcd functions that cost more in the candidate, from the profiles of both sides. */
 import { sum } from '../../results/stats/index.ts';
 import { SIDES, type CostKind, type Frame, type Side, type Suspect } from '../../results/gate.ts';
 
 export interface Stack {
-  /** As Go names them, from the outermost to the innermost. */
+  /** Go function names, outermost first. */
   readonly functions: readonly string[];
-  /** Milliseconds for a request, or bytes. */
+  /** Milliseconds per request, or bytes. */
   readonly cost: number;
   /** How many samples the cost is estimated from. */
   readonly samples: number;
@@ -21,20 +21,20 @@ export interface Growth {
 
 const MOST_FUNCTIONS = 3;
 const MOST_CALLERS = 2;
-/** In standard errors of the sampling. Among a few hundred functions, chance alone reaches three. */
+/** The minimum growth, in standard errors of the sampling. Among a few hundred functions, chance alone reaches three. */
 const LEAST_ERRORS = 3.5;
-/** Assumed: a function with less, of the growth of all or of the one that grew most, explains nothing. */
+/** Assumed: a function is irrelevant if its growth is below this share of the total growth or of the largest single growth. */
 const LEAST_SHARE = 0.15;
-/** Assumed: a function that passes this much of its growth on to one other function is only a wrapper. */
+/** Assumed: a function is only a wrapper if one callee accounts for this share of its growth. */
 const WRAPPER_SHARE = 2 / 3;
-/** A narrower frame is less than five pixels. */
+/** A narrower frame would be under five pixels wide. */
 const LEAST_FRAME_SHARE = 0.005;
 
 const OF_ETCD = /^(go\.etcd\.io\/|github\.com\/coreos\/(etcd|bbolt))/;
 
 /**
- * What etcd does itself comes first, as CPU time or as sleeps and system calls. Waits for a lock follow from that and are always
- * larger, so they count only if nothing else explains a share of `lostMs`, the time by which a request got slower.
+ * Picks the profile that best explains a slowdown. CPU time and blocking come first. Lock contention results from those and is
+ * always larger, so it is only used if nothing else explains enough of `lostMs`, the added latency per request.
  */
 export function timeGrowth(stacks: Partial<Record<'cpu' | 'blocked' | 'locks', Stacks>>, lostMs: number): Growth {
   const [cpu, blocked, locks] = (['cpu', 'blocked', 'locks'] as const).map((cost) => growthOf(cost, stacks[cost]));
@@ -43,7 +43,7 @@ export function timeGrowth(stacks: Partial<Record<'cpu' | 'blocked' | 'locks', S
   return explains || largest(locks!) === 0 ? own : locks!;
 }
 
-/** Memory that is freed at once raises a peak too. */
+/** Picks the profile that best explains memory growth. Short-lived allocations also raise peak memory. */
 export function memoryGrowth(stacks: Partial<Record<'heap' | 'allocations', Stacks>>): Growth {
   const [heap, allocations] = [growthOf('heap', stacks.heap), growthOf('allocations', stacks.allocations)];
   return largest(heap) > 0 || largest(allocations) === 0 ? heap : allocations;
@@ -53,7 +53,10 @@ function largest({ functions: [first] }: Growth): number {
   return first === undefined ? 0 : first.candidate - first.baseline;
 }
 
-/** `mvcc.(*store).Range`: packages have moved between releases, and the numbers of closures change. */
+/**
+ * Normalizes a Go function name to a form like `mvcc.(*store).Range`, because package paths and closure numbers change between
+ * releases.
+ */
 export function shortName(name: string): string {
   return name
     .replace(/\[.*\]/, '')
@@ -62,7 +65,7 @@ export function shortName(name: string): string {
     .replace(/(\.(func|deferwrap|gowrap)?\d+|-fm|-range\d+)+$/, '');
 }
 
-/** Costs with everything that is called. */
+/** Cumulative cost per side, including callees. */
 interface Tally extends Record<Side, number> {
   variance: number;
 }
@@ -80,7 +83,7 @@ function entryOf<T>(map: Map<string, T>, key: string, make: () => T): T {
   return map.get(key)!;
 }
 
-/** Each function once, so that neither recursion nor a closure counts twice. */
+/** Returns each function once, so that recursion and closures are not counted twice. */
 function namesOf(functions: readonly string[]): string[] {
   return [...new Set(functions.map(shortName))];
 }
@@ -132,7 +135,7 @@ export function growthOf(cost: CostKind, stacks: Stacks = { baseline: [], candid
   return { cost, functions, frames: framesOf(stacks) };
 }
 
-/** Those through which it grew most, from the nearest on. */
+/** Returns the chain of callers through which the function grew most, nearest first. */
 function callersOf(name: string, nodes: ReadonlyMap<string, Node>): string[] {
   const chain = [name];
   for (;;) {
@@ -143,7 +146,10 @@ function callersOf(name: string, nodes: ReadonlyMap<string, Node>): string[] {
   }
 }
 
-/** A function that only the candidate has may have been renamed. It cannot have added more than the nearest caller that both have. */
+/**
+ * A function that only the candidate has may just have been renamed, so its growth is capped at that of the nearest caller that
+ * both sides have.
+ */
 function believedGrowth(
   node: Node,
   callers: readonly string[],
@@ -155,14 +161,17 @@ function believedGrowth(
   return Math.min(grown(node), shared === undefined ? allGrowth : grown(shared));
 }
 
-/** etcd's functions and the library call that they end in. Work that etcd did not call, such as Go's collector, is one frame. */
+/**
+ * Reduces a stack to etcd's functions plus the first library call. Work that etcd did not call, such as garbage collection,
+ * becomes one frame.
+ */
 function flamePath(stack: Stack): string[] {
   const { functions } = stack;
   const library = functions[functions.findLastIndex((name) => OF_ETCD.test(name)) + 1];
   return [...ownNames(stack), ...(library === undefined ? [] : [shortName(library)])];
 }
 
-/** The candidate's stacks as a tree, each frame before its children. */
+/** Builds the flame graph of the candidate's stacks, with each frame before its children. */
 function framesOf(stacks: Stacks): Frame[] {
   const nodes = callGraph(stacks, flamePath);
   const total = sum(stacks.candidate, ({ cost }) => cost);
@@ -177,7 +186,7 @@ function framesOf(stacks: Stacks): Frame[] {
       end += share;
       if (!(share >= LEAST_FRAME_SHARE)) return [];
       const node = nodes.get(name)!;
-      // What sampling alone can do is no change.
+      // A difference within the sampling noise counts as no change.
       const isClear = Math.abs(grown(node)) > LEAST_ERRORS * Math.sqrt(node.variance);
       const change = isClear ? grown(node) / Math.max(node.baseline, node.candidate) : 0;
       const frame = { name, depth, start: rounded(start), share: rounded(share), change: rounded(change) };

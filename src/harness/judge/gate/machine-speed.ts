@@ -1,4 +1,7 @@
-/** A virtual machine is faster on some nights than on others. The CPU suite around each run shows by how much. */
+/**
+ * Tracks host speed between runs, using the CPU benchmark that runs before and after each one. A VM is faster on some nights than
+ * on others.
+ */
 import type { Run, SuiteTimes } from '../../results/run/index.ts';
 import { median, sum } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
@@ -7,21 +10,22 @@ import { LEAST_EARLIER } from './spread.ts';
 
 const SAME_SUITE: Conditions = { ...MACHINE, 'Node.js': (run) => run.environment.node };
 const SAME_GENERATOR: Conditions = { ...SAME_SUITE, etcdmark: (run) => run.environment.etcdmark };
-/** Assumed: a smaller gain can be chance. */
+/** Assumed: an adjustment must at least halve the noise, because a smaller gain can be chance. */
 const MOST_NOISE_SHARE = 0.5;
-/** Assumed: further outside the earlier nights, something has really changed, and must not be corrected away. */
+/** Assumed: a value further than this outside the range of earlier runs is a real change, and must not be adjusted away. */
 const MOST_UNUSUAL_FACTOR = 1.1;
-/** On an idle machine the suite varies by a third of this. Source: test/golden/gate/nights.json. */
+/** The smallest speed change to report. On an idle host, the benchmark varies by a third of this. Source: test/golden/gate/nights.json. */
 const LEAST_NAMED_FACTOR = 1.2;
-/** Assumed: other work then takes a third of the CPU, or the speed has changed by as much. */
+/** Assumed: at this factor, other processes take a third of the CPU, or the speed has changed by as much. */
 const NOISY_FACTOR = 1.5;
 
 const suiteMs = ({ cpuSuite }: Run): number => cpuSuite?.p50Ms || NaN;
 const generatorUs = ({ generator }: Run): number => generator.cpuUsPerOp || NaN;
 
 /**
- * The members' CPU time per request in the earlier runs, had the machine been as fast as in the newest. Undefined unless these runs show
- * that it follows the load generator's or the suite's. The generator works at the same time, but is only comparable until an upgrade.
+ * Returns the members' CPU time per request in the earlier runs, adjusted to the host speed of the latest run. Undefined unless
+ * that CPU time tracks the load generator's or the CPU benchmark's. The generator is preferred because it runs at the same time
+ * as etcd, but it is not comparable across etcdmark versions.
  */
 export function cpuUsAtSpeedOf(newest: Run, earlier: readonly Run[]): number[] | undefined {
   const isSameGenerator = differences([...earlier, newest], SAME_GENERATOR).length === 0;
@@ -30,7 +34,7 @@ export function cpuUsAtSpeedOf(newest: Run, earlier: readonly Run[]): number[] |
   return byGenerator ?? (timed.length < LEAST_EARLIER ? undefined : correctedBy(suiteMs, newest, timed));
 }
 
-/** 1.3 if the machine took 30 % longer for the candidates. 1 if its speed was usual, or is unknown. */
+/** Returns 1.3 if the host was 30% slower for the candidates, and 1 if its speed was normal or is unknown. */
 export function slowdownOf(baselines: readonly Run[], candidates: readonly Run[]): number {
   const [thenMs, nowMs] = [timedLike(candidates[0]!, baselines).map(suiteMs), median(candidates.map(suiteMs))];
   if (thenMs.length === 0 || candidates.some((run) => !suiteMs(run)) || isUsual(nowMs, thenMs)) return 1;
@@ -48,7 +52,7 @@ export function speedNotes(baselines: readonly Run[], candidates: readonly Run[]
   return noise ? [...notes, { id: 'noisy', noise }] : notes;
 }
 
-/** Undefined if the machine was steady, or was not timed. */
+/** Returns evidence of CPU noise during a run. Undefined if the host was stable or the benchmark did not run. */
 export function cpuNoise({ cpuSuite }: Run): Noise | undefined {
   if (cpuSuite === undefined) return undefined;
   const busy = [cpuSuite.before, cpuSuite.after].find(({ meanMs, p50Ms }) => meanMs > NOISY_FACTOR * p50Ms);
@@ -74,7 +78,7 @@ function correctedBy(timeOf: (run: Run) => number, newest: Run, earlier: readonl
   return noiseOf(corrected) < MOST_NOISE_SHARE * noiseOf(measured) ? corrected : undefined;
 }
 
-/** From each night to the next, so that a lasting change counts only once. */
+/** Sums the changes between consecutive runs, so that a sustained change counts only once. */
 function noiseOf(values: readonly number[]): number {
   return sum(values.slice(1).map((value, i) => Math.abs(Math.log(value / values[i]!))));
 }

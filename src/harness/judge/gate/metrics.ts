@@ -1,20 +1,21 @@
-/** What a gate compares, and from which change on it matters. */
+/** The metrics that a gate compares, with their default thresholds and margins. */
 import { DEFAULT_THRESHOLDS, type Limit } from '../thresholds.ts';
 import type { Limits, PairedMetric } from './worse.ts';
 
 export type Unit = 'ms' | 'us' | 'bytes' | 'perS' | 'share' | 'count';
 
 export interface Metric extends Omit<PairedMetric, 'pairs'> {
-  /** `warn`: the metric is shown, but never decides the gate. `off`: it is measured only if the rules ask for it. */
+  /** `warn`: the metric is reported, but never affects the verdict. `off`: the metric is only measured if the rules enable it. */
   readonly action: 'fail' | 'warn' | 'off';
-  /** Whether a slower disk makes it worse. */
+  /** Whether the metric depends on disk latency. */
   readonly followsDisk: boolean;
   readonly unit: Unit;
 }
 
 /**
- * Of the stage in which both sides stay up. What slows an earlier one slows later ones too, so the first that fails is the answer.
- * Source of the limits: assumed from what a user feels. They must be wide, because a gate has only three rounds (rounds.ts).
+ * The metrics of the cluster stage. A regression in an earlier metric also affects later ones, so the first failure is reported
+ * as the cause. The thresholds are assumed from what users would notice, and must be wide because a gate has only three rounds
+ * (rounds.ts).
  */
 export const STAGE_METRICS = {
   replicatedWriteP50Ms: cost('Cluster write p50', 0.3),
@@ -29,12 +30,12 @@ export const STAGE_METRICS = {
 } as const satisfies Readonly<Record<string, Metric>>;
 
 /**
- * Counted things come first, because a busy machine hardly changes them. Source of the smallest effects: assumed from what
+ * All built-in metrics. Counters come first, because a busy host hardly affects them. The thresholds are assumed from what
  * matters to an operator, and checked by test/harness/gate/error-rates.long.test.ts.
  */
 export const METRICS = {
   syncsPerWrite: cost('WAL fsyncs per write', 0.02, { unit: 'count' }),
-  // A slice has about 14 commits, so one more is already 7 %.
+  // A slice has about 14 commits, so one extra commit is already 7%.
   commitsPerS: cost('Backend commit rate', 0.1, { margin: 0.3, unit: 'perS' }),
   diskBytesPerWrite: cost('Disk bytes per write', 0.05, { unit: 'bytes' }),
   writeCallsPerWrite: cost('Syscalls per write', 0.05, { unit: 'count' }),
@@ -74,7 +75,7 @@ export const METRICS = {
   leaseRenewalP50Ms: cost('Lease renewal p50', 0.25),
   compactionMeanMs: cost('Mean during compaction', 0.3, { followsDisk: true }),
   compactionP99Ms: cost('p99 during compaction', 0.5, { followsDisk: true }),
-  // A compaction that leaves more room for requests takes longer.
+  // Warn only, because a compaction that yields more to requests takes longer.
   compactionMs: cost('Compaction duration', 0.5, { followsDisk: true, action: 'warn' }),
   dbInUseBytes: cost('Database size in use', 0.2, { unit: 'bytes' }),
   dbSizeBytes: cost('Database file size', 0.2, { unit: 'bytes' }),
@@ -82,13 +83,13 @@ export const METRICS = {
   cpuMsPerRead: cost('CPU time per read', 0.25),
   peakMemoryBytes: cost('Peak memory', 0.2, { unit: 'bytes' }),
   laggingWriteMeanMs: cost('Write with slow watches', 1, { followsDisk: true }),
-  // A slow follower delays no answer, and makes fewer syncs, so only these show it.
+  // A slow follower does not delay responses and performs fewer fsyncs, so only these metrics reveal it.
   walFsyncP99Ms: diskCost('WAL fsync p99', DEFAULT_THRESHOLDS.walFsyncHealthyP99),
   backendCommitP99Ms: diskCost('Backend commit p99', DEFAULT_THRESHOLDS.backendCommitP99),
   ...STAGE_METRICS,
 } as const satisfies Readonly<Record<string, Metric>>;
 
-/** A key of METRICS, or the name of a profile, a dot and a figure: `mine.memoryBytes`, `mine.update pods.p50Ms`. */
+/** A key of METRICS, or a profile name followed by a dot and a metric: `mine.memoryBytes`, `mine.update pods.p50Ms`. */
 export type MetricName = string;
 export const METRIC_NAMES = Object.keys(METRICS) as (keyof typeof METRICS)[];
 
@@ -101,18 +102,18 @@ const PROFILE_METRICS: ReadonlyMap<string, Metric> = new Map([
   ['p99Ms', cost('Latency p99', 0.5, { followsDisk: true, action: 'warn' })],
 ]);
 
-/** Short requests that can be the first step of a rare operation, so that a slice has only one. */
+/** Short requests that can be the first step of a rare operation, so a slice may contain only one. */
 const RARE_REQUEST = /^(revision |grant lease)/;
 
-/** Assumed: a pass must rule out twice the smallest effect. A metric whose noise is larger than that has a margin of its own. */
+/** Defines a metric where lower is better. Assumed: the margin is twice the threshold. Noisier metrics override it. */
 function cost(name: string, smallestEffect: number, rest: Partial<Metric> = {}): Metric {
   const margin = 2 * smallestEffect;
   return { name, better: 'lower', smallestEffect, margin, action: 'fail', followsDisk: false, unit: 'ms', ...rest };
 }
 
 /**
- * Source of the limits: above what patch releases of etcd differ by (docs/validation.md). Loads of only a few hundred requests get
- * twice as much, because reading /metrics allocates too.
+ * The thresholds are above the differences between etcd patch releases (docs/validation.md). They are doubled for workloads of
+ * only a few hundred requests, because scraping /metrics allocates too.
  */
 function allocations(per: string, smallestEffect = 0.05): Metric {
   return cost(`Allocations per ${per}`, smallestEffect, { unit: 'count' });
@@ -122,7 +123,10 @@ function allocatedBytes(per: string): Metric {
   return cost(`Alloc bytes per ${per}`, 0.1, { unit: 'bytes' });
 }
 
-/** The threshold is twice the floor: 1% of the requests, from which on they set the p99. */
+/**
+ * Defines a tail latency metric. The threshold is twice the floor, or 1% of requests, which is where slow requests start to set
+ * the p99.
+ */
 function tail(name: string, rest: Partial<Metric> = {}): Metric {
   return cost(`${name} (tail)`, 1, { unit: 'share', floor: 0.005, ...rest });
 }
@@ -143,7 +147,7 @@ export function knownMetric(key: MetricName): Metric | undefined {
   return metric && { ...metric, name: `${metric.name} (${profile})` };
 }
 
-/** A metric that a later release stored is shown by its key. */
+/** Looks up a metric. An unknown metric, stored by a later release, is shown by its key. */
 export function metricOf(key: MetricName): Metric {
   return knownMetric(key) ?? cost(key, 0.25, { unit: 'count' });
 }
@@ -168,13 +172,13 @@ export function isOfStage(key: MetricName): boolean {
 export interface Rule extends Limits {
   readonly metric: MetricName;
   readonly action: 'fail' | 'warn';
-  /** The last day of an accepted regression that has raised the smallest effect. */
+  /** The expiry date of an accepted regression that raised the threshold. */
   readonly acceptedUntil?: string | undefined;
 }
 
 /**
- * Each pair restores the backup, which leaves too few of them for a few percent of a time. Source: in the 22 pairs of five minutes, the
- * intervals of these three were 3 to 6 % wide.
+ * Restoring the backup for each pair leaves too few pairs to detect a timing change of a few percent. Source: with 22 pairs in
+ * five minutes, the confidence intervals of these three metrics were 3% to 6% wide.
  */
 const ON_BACKUP = { metrics: ['cpuMsPerWrite', 'writeP50Ms', 'maxRatePerS'], smallestEffect: 0.1 };
 

@@ -1,4 +1,4 @@
-/** Judges the newest run against the earlier runs of the same load. */
+/** Compares the latest run with earlier runs of the same workload. */
 import { figureAt, worstVerdict, type Run, type Verdict } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
@@ -9,7 +9,7 @@ import { newFaults, wrongAnswer, type RunFault } from './run-faults.ts';
 import { CPU, detailsOf, MEMORY, P50, P99, RATE, standsOut, type RunFigure } from './run-figures.ts';
 import { LEAST_EARLIER, presentLevel, spreadVerdicts, type SeriesMetric } from './spread.ts';
 
-/** `isDelayed`: by an overloaded generator. `isCorrected`: for the speed of the machine. */
+/** `isDelayed`: an overloaded load generator affected the metric. `isCorrected`: the earlier values were adjusted for host speed. */
 type Nightly = RunFigure & SeriesMetric & { readonly isDelayed: boolean; readonly isCorrected: boolean };
 
 export type NightReason = { readonly verdict: Verdict } & (
@@ -22,13 +22,13 @@ export type NightReason = { readonly verdict: Verdict } & (
 
 export type NightNote = Difference | SpeedNote | Ruling<'other-machines'> | Ruling<'left-out', { count: number }>;
 
-/** A pass rules out a step in each of these. */
+/** A pass must rule out a regression of one `step` in each of these metrics. */
 const NIGHTLY = [CPU, P50, P99, RATE, MEMORY];
 
-/** Assumed: a month of nights; older runs add more drift than knowledge. */
+/** Assumed: a month of nightly runs. Older runs add more drift than information. */
 const MOST_EARLIER = 30;
 
-/** `history` may contain `newest` and later runs. `isMachineChanged`: judge against the machine that was used before this one. */
+/** `history` may contain `newest` and later runs. With `isMachineChanged`, compares with the runs from the previous host. */
 export function compareWithHistory(
   history: readonly Run[],
   newest: Run,
@@ -64,12 +64,12 @@ function judgeNewest(earlier: readonly Run[], newest: Run): NightReason[] {
   return [...faults, ...judgeFigures(measured, earlier, newest), ...judgeFigures(details, earlier, newest)];
 }
 
-/** One hiccup of the machine multiplies it. Such a night neither widens the spread nor fails by itself. */
+/** A single latency spike can multiply a tail metric. Such runs are excluded from the variation, and do not fail on that metric alone. */
 function isTail(path: string): boolean {
   return path.endsWith('.p99');
 }
 
-/** The most that a slower machine multiplies a figure by. The rate of an open loop is given. */
+/** Returns the largest factor by which a slower host can change a metric. An open loop has a fixed rate, which is unaffected. */
 function effectOf(slowdown: number, { path, isCorrected }: Nightly, run: Run): number {
   if (path === RATE.path) return run.profile.loop === 'closed' ? 1 / slowdown : 1;
   return path === MEMORY.path || isCorrected ? 1 : slowdown;
@@ -77,9 +77,9 @@ function effectOf(slowdown: number, { path, isCorrected }: Nightly, run: Run): n
 
 function overNights(figure: RunFigure, runs: readonly Run[], newest: Run): Nightly {
   const { path, step } = figure;
-  // An overloaded generator distorts what it measures itself, but not what the members report.
+  // An overloaded generator distorts client-side metrics, but not those that the members report.
   const isDelayed = (run: Run): boolean => run.generator.saturated && !path.startsWith('server.');
-  // If an open loop passed all the same, its figures are only somewhat too bad.
+  // If an open-loop run passed anyway, its metrics are only slightly pessimistic.
   const isDistorted = (run: Run): boolean =>
     isDelayed(run) && (run.verdict !== 'pass' || run.profile.loop === 'closed');
   const usable = (run: Run): number | undefined => (isDistorted(run) ? undefined : figureAt(run, path) || undefined);
@@ -91,7 +91,7 @@ function overNights(figure: RunFigure, runs: readonly Run[], newest: Run): Night
 
 function judgeFigures(figures: readonly RunFigure[], runs: readonly Run[], newest: Run): NightReason[] {
   const metrics = figures.map((figure) => overNights(figure, runs, newest));
-  // The members of a running cluster are on other machines.
+  // The members of a running cluster are on other hosts.
   const slowdown = newest.target.kind === 'endpoints' ? 1 : slowdownOf(runs, [newest]);
   const atUsualSpeed = spreadVerdicts(
     metrics.map((one) => ({ ...one, newest: one.newest && one.newest / effectOf(slowdown, one, newest) })),

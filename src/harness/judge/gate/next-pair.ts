@@ -1,15 +1,15 @@
-/** Chooses what the next pair of a gate measures, so that the time goes where it can change the answer. */
+/** Chooses what the next pair measures, so that time is spent where it can change the verdict. */
 import type { Pair } from '../../results/gate.ts';
 import { measuredRules, testPairs, type Tested } from './decide.ts';
 import { MIN_PAIRS, SCREENING_PAIRS } from './levels.ts';
 import type { MetricName, Rule } from './metrics.ts';
 import { countOutliers, judgeOutliers, meanExcess, minPValue, pWorse } from './worse.ts';
 
-/** A metric is a suspect if all pairs of the screening were over its limit, or if more pairs say as much. */
+/** A metric is a suspect if all screening pairs exceeded its threshold, or if more pairs give equally strong evidence. */
 const SUSPECT_ALPHA = minPValue(SCREENING_PAIRS);
-/** Assumed: twice what a clear regression needs. A suspect that stays near its limit must not take the time of all other metrics. */
+/** Assumed: twice the pairs that a clear regression needs. A suspect that stays near its threshold must not starve the other metrics. */
 const MAX_PRIORITY_PAIRS = SCREENING_PAIRS + 2 * (MIN_PAIRS.fail - SCREENING_PAIRS);
-/** Assumed: after this share of the time, a margin that is ruled out is enough. The rest is a reserve for noisy machines. */
+/** Assumed: after this share of the time budget, ruling out the margin is enough. The rest is a reserve for noisy hosts. */
 const NARROWING_SHARE = 0.5;
 
 export interface NextPair {
@@ -17,14 +17,14 @@ export interface NextPair {
   readonly metrics: readonly MetricName[];
 }
 
-/** What the scheduler needs to know about one metric. It changes only with a pair that has the metric. */
+/** The scheduler's view of one metric. The status only changes after a pair that measured the metric. */
 export interface MetricStatus extends Pick<Rule, 'metric' | 'action'>, Tested {
   readonly isSuspect: boolean;
-  /** Some starts of the candidate were far slower, and that happened more than once. */
+  /** Whether more than one start of the candidate was far slower. */
   readonly isRecurring: boolean;
-  /** More pairs would not narrow what a pass says. */
+  /** Whether the metric has passed and more pairs would not tighten its bound. */
   readonly isSettled: boolean;
-  /** Zero up to the margin, and beyond it the change in units of the threshold. */
+  /** The change as a multiple of the threshold, or zero if it is within the margin. */
   readonly severity: number;
 }
 
@@ -48,8 +48,9 @@ export function metricStatuses(pairs: readonly Pair[], rules: readonly Rule[]): 
 }
 
 /**
- * Undefined if no pair should follow. `timeShare` is the share of the pairs' time budget at which the next pair would end. A gate that
- * `isExhaustive` continues after a regression, and measures every metric often enough for a confidence interval.
+ * Returns undefined if the gate should stop. `timeShare` is the share of the pairs' time budget that would be used after the next
+ * pair. With `isExhaustive`, the gate continues after a regression, and measures every metric often enough for a confidence
+ * interval.
  */
 export function nextPair(
   all: readonly MetricStatus[],
@@ -72,7 +73,7 @@ export function nextPair(
   // The gate cannot pass while a slowdown recurs, so the other metrics can wait.
   const recurring = deciding.filter(({ isRecurring }) => isRecurring && !isExhaustive);
   const undecided = deciding.filter((one) => one.isSuspect || one.verdict === 'inconclusive');
-  // What only warns gets spare time, if it has something to warn of or has hardly been measured.
+  // Warn-only metrics get spare time if they are suspects or have too few pairs.
   const unsettled = open.filter((one) =>
     one.action === 'fail' ? !one.isSettled : one.isSuspect || one.count < MIN_PAIRS.pass,
   );

@@ -1,4 +1,4 @@
-/** What to do about the metrics of a gate. */
+/** Chooses the next steps to suggest after a gate. */
 import type { GateDocument, MetricResult, Pair } from '../../results/gate.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
@@ -8,12 +8,12 @@ import { isOfStage, metricOf } from './metrics.ts';
 import { BUDGET_S, budgetOfRoundsS, DEFAULT_BUDGET_S, LEAST_ROUNDS } from './rounds.ts';
 import { OUTLIERS_TO_FAIL } from './worse.ts';
 
-/** A longer gate than this is no advice. */
+/** Longer time budgets are too impractical to suggest. */
 const LONGEST_ADVISED_S = 2 * 3_600;
-/** Assumed: the next gate meets other noise. A budget that is too long costs little, because a gate ends when it is decided. */
+/** Assumed: the next gate sees different noise. A generous budget costs little, because the gate stops once it has a verdict. */
 const BUDGET_RESERVE = 1.25;
 
-/** A line of a history has no `pairs`. */
+/** A gate read from a history file has no `pairs`. */
 type Gate = Pick<GateDocument, 'verdict' | 'durationS' | 'results'> & { readonly pairs?: readonly Pair[] };
 type Remedy = 'run-again' | 'look' | 'bisect' | 'generator' | 'one-sided' | 'quieter';
 
@@ -22,7 +22,7 @@ export type NextStep =
   | Ruling<'more-rounds', { minutes: number; profile: string | undefined }>
   | Ruling<'more-pairs', { minutes: number; morePairs: number; moreS: number }>;
 
-/** What it takes to decide one metric that is measured in pairs. */
+/** The estimated extra pairs and time needed to decide one metric. */
 interface Estimate {
   readonly metric: string;
   readonly morePairs: number;
@@ -30,7 +30,7 @@ interface Estimate {
   readonly isLikelyFail: boolean;
 }
 
-/** Each step once. */
+/** Lists the next steps, without duplicates. */
 export function nextSteps(gate: Gate): NextStep[] {
   const steps = new Map<string, NextStep & { id: Remedy }>();
   for (const result of gate.results) {
@@ -61,7 +61,7 @@ function moreRounds({ pairs: rounds, profile }: MetricResult): NextStep {
   return { id: 'more-rounds', minutes: Math.ceil(Math.min(neededS, LONGEST_ADVISED_S) / 60), profile };
 }
 
-/** The first fail ends a gate, but a pass needs every metric. */
+/** Suggests a time budget. One failed metric ends a gate, but a pass needs every metric to be decided. */
 function morePairs(estimates: readonly Estimate[], gate: Gate): NextStep[] {
   const byTime = estimates.toSorted((a, b) => a.moreS - b.moreS);
   const feasible = byTime.filter(({ moreS }) => budgetS(moreS, gate) <= LONGEST_ADVISED_S);
@@ -82,21 +82,24 @@ function timeOfPairsS(gate: Gate): number {
   return storedS || gate.durationS * (hasRounds(gate) ? BUDGET_S.pairs / DEFAULT_BUDGET_S : 1);
 }
 
-/** The `--time-budget` that gives the pairs `moreS` more. From the default budget on, the rounds take their share of it. */
+/**
+ * Returns the `--time-budget` that gives the pairs `moreS` extra seconds. At the default budget and above, the cluster stage
+ * takes its share.
+ */
 function budgetS(moreS: number, gate: Gate): number {
   const pairsS = BUDGET_RESERVE * (timeOfPairsS(gate) + moreS);
   const getsRounds = hasRounds(gate) || 60 * Math.ceil(pairsS / 60) >= DEFAULT_BUDGET_S;
   return getsRounds ? DEFAULT_BUDGET_S * Math.max(1, pairsS / BUDGET_S.pairs) : pairsS;
 }
 
-/** For the nearer of both verdicts, if the change and its noise stay as they were measured. */
+/** Estimates the effort to reach the closer verdict, assuming that the change and the noise stay as measured. */
 function estimate(result: MetricResult, gate: Gate): Estimate {
   const { metric, pairs, ratio = 1, noise = 0, smallestEffect = 0, margin = smallestEffect, worseIn = 0 } = result;
   const change = Math.log(metricOf(metric).better === 'lower' ? ratio : 1 / ratio);
   const pairsToClear = (distance: number, verdict: 'pass' | 'fail'): number => {
     if (distance <= 0) return Infinity;
     const atLevelOf = (count: number): number => ((neededErrors(pairsAlpha(count)[verdict]) * noise) / distance) ** 2;
-    // The level falls with the number of pairs, so a first estimate tells which level applies.
+    // The significance level decays with the pair count, so a first estimate is needed to pick the level.
     return Math.max(MIN_PAIRS[verdict], atLevelOf(atLevelOf(pairs)) + (verdict === 'fail' ? SCREENING_PAIRS : 0));
   };
   const toPass = worseIn > 1 ? Infinity : pairsToClear(Math.log1p(margin) - change, 'pass');

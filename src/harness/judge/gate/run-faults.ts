@@ -1,4 +1,4 @@
-/** What went wrong in stored runs of a candidate, and not in those of its baseline. Their figures alone can look healthy. */
+/** Finds faults that the candidate's stored runs have and the baseline's do not. The metrics of such runs can look healthy. */
 import { figureAt, worstFirst, wrongAnswers, type Run, type Verdict } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
 import type { Ruling } from '../ruling.ts';
@@ -7,7 +7,7 @@ import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { SAME_CAUSE_FACTOR } from './faults.ts';
 
 type Check = RunRuling & { readonly run: Run };
-/** Of the runs of one side, how many did not pass a check. */
+/** How many of one side's runs did not pass a check. */
 type Misses = readonly [missed: number, runs: number];
 
 export type RunFault = { readonly verdict: Verdict } & (
@@ -17,23 +17,23 @@ export type RunFault = { readonly verdict: Verdict } & (
   | Ruling<'missed-check', { worst: Check; baseline: Misses; candidate: Misses; wasMs?: number }>
 );
 
-/** Counts whatever else differs: a wrong answer is wrong on every machine. */
+/** A failed consistency check counts even if the runs are not comparable, because it does not depend on the host. */
 export function wrongAnswer(candidates: readonly Run[]): RunFault[] {
   const audit = candidates.map((run) => run.audit).find((one) => one && wrongAnswers(one).length > 0);
   return audit ? [{ id: 'wrong-answer', verdict: 'fail', audit }] : [];
 }
 
-/** All runs must be of the same load. */
+/** All runs must have the same workload. */
 export function newFaults(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
   return [...failedRequests(baselines, candidates), ...missedChecks(baselines, candidates)];
 }
 
-/** A request that fails is fast and cheap. */
+/** Compares error rates. Failed requests are fast and cheap, so they do not show up as a regression elsewhere. */
 function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
   const shareOf = (run: Run): number => figureAt(run, 'total.errorShare') ?? 0;
   const [before, after] = [baselines.map(shareOf), candidates.map(shareOf)];
   const [mostBefore, mostAfter] = [Math.max(...before), Math.max(...after)];
-  // One bad run of the baseline excuses no more than any run may have.
+  // One bad baseline run does not excuse more errors than a single run is allowed.
   const excused = Math.max(
     Math.min(SAME_CAUSE_FACTOR * mostBefore, DEFAULT_THRESHOLDS.mostErrorShare.value),
     SAME_CAUSE_FACTOR * median(before),
@@ -44,7 +44,7 @@ function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): 
   return [{ id: 'failed-requests', verdict, measured: mostAfter, usualBefore: median(before), mostBefore }];
 }
 
-/** The checks of a single run: the disk of each member, elections, limits. All runs are judged anew, by the limits of the candidate. */
+/** Compares the per-run checks: member disks, elections and SLOs. All runs are re-evaluated against the candidate's thresholds. */
 function missedChecks(baselines: readonly Run[], candidates: readonly Run[]): RunFault[] {
   const { profile } = candidates[0]!;
   const [before, after] = [baselines, candidates].map((runs) =>
@@ -60,7 +60,7 @@ function missedChecks(baselines: readonly Run[], candidates: readonly Run[]): Ru
   });
 }
 
-/** One check in each run of a side. Some, such as that of stalls, are absent unless they find something. */
+/** The result of one check in each run of a side. Some checks, such as the stall check, are absent unless they find something. */
 type Checks = readonly (Check | undefined)[];
 
 const MAJORITY = 0.5;
@@ -76,10 +76,10 @@ function missedCheck(before: Checks, after: Checks): RunFault[] {
   const [failedBefore, failedAfter] = [shareWith(before, 'fail'), shareWith(after, 'fail')];
   const count = (checks: Checks): Misses => [Math.round(missed(checks) * checks.length), checks.length];
   const isClear = failedAfter > MAJORITY && failedBefore === 0 && missed(before) < MAJORITY;
-  // A figure near its limit is inconclusive now and then, on either side.
+  // A value near its limit is occasionally inconclusive on either side.
   const isMoreOften = failedAfter > SAME_CAUSE_FACTOR * failedBefore || missed(after) - missed(before) > MAJORITY;
   const isNew = before.every((check) => check === undefined);
-  // A check that both sides miss can still have got far worse.
+  // A check that both sides fail can still have become much worse.
   const wasMs = typicalMs(before);
   const isSlower = typicalMs(after) > DEFAULT_THRESHOLDS.slowerSyncs.value * wasMs;
   const verdict = isClear ? 'fail' : isMoreOften || isNew || isSlower ? 'inconclusive' : 'pass';
@@ -95,7 +95,7 @@ function missedCheck(before: Checks, after: Checks): RunFault[] {
   ];
 }
 
-/** NaN if the check is of no time. */
+/** Returns the median latency that a check measured, or NaN if the check is not about latency. */
 function typicalMs(checks: Checks): number {
   const times = checks.flatMap((one) =>
     one?.metric.includes('Ms.') ? ((one.id === 'member-disk' ? one.check : one).measured ?? []) : [],

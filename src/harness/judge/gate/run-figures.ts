@@ -1,4 +1,4 @@
-/** The figures by which stored runs are compared. */
+/** The metrics used to compare stored runs. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { figureAt, type Run } from '../../results/run/index.ts';
 import { median } from '../../results/stats/index.ts';
@@ -10,7 +10,10 @@ export interface RunFigure extends Pick<PairedMetric, 'name' | 'better' | 'limit
   /** The name in a comparison's JSON, if it differs from the displayed `name`. Programs may match on it, so it must not change. */
   readonly jsonName?: string;
   readonly path: string;
-  /** The change that matters between nights: 0.2 is 20 %. Assumed, and larger than in a gate, where turns cancel the noise. */
+  /**
+   * The smallest relevant change between runs, where 0.2 is 20%. Assumed, and larger than in a gate, where alternating cancels
+   * the noise.
+   */
   readonly step: number;
   readonly unit: Unit;
 }
@@ -29,7 +32,7 @@ export const RATE: RunFigure = {
 export const CPU = figure('CPU time per request', 'server.cpuUsPerOp', 0.2, 'us');
 export const MEMORY = figure('Memory', 'server.rssBytes', 0.5, 'bytes');
 
-/** Those of tables and trends. */
+/** The metrics shown in tables and trend charts. */
 export const FIGURES: readonly RunFigure[] = [
   P50,
   P99,
@@ -43,16 +46,19 @@ export const FIGURES: readonly RunFigure[] = [
   { ...figure('Host CPU benchmark', 'cpuSuite.p50Ms', 0.2), jsonName: 'CPU suite of the machine' },
 ];
 
-/** The upper limit that the run was judged by. */
+/** Returns the upper limit that applied to a metric in this run. */
 export function limitOf({ profile }: Run, path: string): number | undefined {
   const own = profile.thresholds?.find(({ metric, comparison }) => metric === path && comparison.startsWith('<'));
   return own?.value ?? (path === 'server.walFsyncMs.p99' ? METRICS.walFsyncP99Ms.limitMs : undefined);
 }
 
-/** Assumed: the median of fewer requests moves by a step from run to run. */
+/** Assumed: with fewer requests, the median can move by a whole `step` between runs. */
 const LEAST_REQUESTS = 10;
 
-/** What the totals hide: one kind of request, the watches, the disk of one member. Only those that most baselines have measured. */
+/**
+ * Lists the secondary metrics that the totals hide: each request type, watches, and the slowest member's disk. Includes only
+ * metrics that most baseline runs measured.
+ */
 export function detailsOf(baselines: readonly Run[]): RunFigure[] {
   const { walFsyncP99Ms: wal, backendCommitP99Ms: commit } = METRICS;
   const kinds = Object.keys(baselines.at(-1)!.operations);
@@ -69,7 +75,10 @@ export function detailsOf(baselines: readonly Run[]): RunFigure[] {
   );
 }
 
-/** Whether a candidate lacks the figure, or they are typically worse by its step. Details are too many and too noisy to test them all. */
+/**
+ * Whether a metric is missing from a candidate run, or its median regressed by `step`. Secondary metrics are too many and too
+ * noisy to test them all.
+ */
 export function standsOut(figure: RunFigure, baselines: readonly Run[], candidates: readonly Run[]): boolean {
   const { path, step, limitMs = 0 } = figure;
   const [before, after] = [valuesAt(baselines, path), valuesAt(candidates, path)];

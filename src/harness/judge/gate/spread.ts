@@ -1,6 +1,6 @@
 /**
- * Is one run worse than a series of earlier ones? Without pairs there is no signed-rank test, and a rank among 20 nights cannot reach one
- * false alarm in 100. So this is Student's prediction interval, on logarithms.
+ * Tests whether one run is worse than a series of earlier runs, using Student's prediction interval on log values. A paired test
+ * does not apply, and a rank among 20 runs cannot reach a false alarm rate of 1%.
  *
  * Source: Hahn and Meeker, "Statistical Intervals", on the prediction of a single future observation.
  */
@@ -9,17 +9,17 @@ import type { Verdict } from '../../results/run/index.ts';
 import { changePoints, holmAdjusted, sum, type ChangePoint } from '../../results/stats/index.ts';
 import { ERROR_RATES } from './worse.ts';
 
-/** Assumed: fewer runs say too little about their spread. */
+/** Assumed: fewer runs are too few to estimate the variation. */
 export const LEAST_EARLIER = 5;
 
-/** For figures that never vary, such as the rate of an open loop. */
+/** A minimum deviation for metrics that never vary, such as the rate of an open loop. */
 const LEAST_DEVIATION = 0.001;
 
 export interface SeriesMetric {
   readonly better: 'lower' | 'higher';
-  /** A pass rules out a regression of this size: 0.2 is 20 %. A change of less than half of it never fails. */
+  /** The regression size that a pass must rule out, where 0.2 is 20%. A change of less than half this size never fails. */
   readonly step: number;
-  /** All above 0. */
+  /** All values must be positive. */
   readonly earlier: readonly number[];
   readonly newest: number | undefined;
 }
@@ -54,7 +54,7 @@ function studentTail(t: number, degrees: number): number {
 /** With fewer values, the rank-sum test of `lastingChanges` cannot reach its significance. */
 export const LEAST_FOR_CHANGE = 9;
 
-/** Where a figure moved by half of its step or more, and stayed for three runs. */
+/** Finds where a metric moved by at least half its `step` and stayed there for three runs. */
 export function lastingChanges(values: readonly number[], step: number): ChangePoint[] {
   return changePoints(values, { minimumEffect: step / 2, minimumSegment: 3, significance: 0.02 });
 }

@@ -6,7 +6,7 @@ export const UPGRADE_PRESET = 'upgrade';
 /** Assumed: users do not notice a smaller change in latency, throughput, memory or storage. */
 const MIN_NOTICEABLE_EFFECT = 0.2;
 
-/** Counts of etcd's own work. They matter to users only through the other metrics. */
+/** Counters of etcd's internal work. They only affect users through the other metrics. */
 const WORK_COUNTS = ['syncsPerWrite', 'commitsPerS', 'diskBytesPerWrite', 'writeCallsPerWrite', 'peerBytesPerWrite'];
 
 export function upgradeRules(metrics?: readonly MetricName[]): Rule[] {
@@ -18,7 +18,7 @@ export function upgradeRules(metrics?: readonly MetricName[]): Rule[] {
   });
 }
 
-/** Whether two versions such as 3.6.16 and 3.7.3 are of different release lines. */
+/** Whether two versions, such as 3.6.16 and 3.7.3, belong to different release lines. */
 export function differInMinorVersion(a: string | undefined, b: string | undefined): boolean {
   const [first, second] = [a, b].map((version) => /^\d+\.\d+/.exec(version ?? '')?.[0]);
   return first !== undefined && second !== undefined && first !== second;

@@ -7,7 +7,7 @@ export interface Change {
   readonly verdict: Verdict;
   readonly ratio: number;
   readonly interval: readonly [low: number, high: number];
-  /** The ratio from which on it is worse. */
+  /** The threshold, as a ratio. */
   readonly limit: number;
 }
 
@@ -21,7 +21,7 @@ const LIMIT = '◆';
 
 const TICKS = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 1, 1.05, 1.1, 1.25, 1.5, 2, 3, 5, 11, 31, 101];
 
-/** The change of each metric of a gate, with its interval. */
+/** Charts the change in each gate metric, with its confidence interval. */
 export function changesChart(changes: readonly Change[], table: Chart['table']): Chart | undefined {
   if (changes.length === 0) return undefined;
   const values = changes.map(({ label, verdict, ratio, interval: [low, high], limit }, row) => {
@@ -48,7 +48,7 @@ export function changesChart(changes: readonly Change[], table: Chart['table']):
       const x = (field: string): object => scaled(field, domain, axis, { type: 'log', nice: false });
       const layer = [
         { mark: { type: 'rule', x: -48, x2: 'width', color: COLOUR.grid }, encoding: { y } },
-        // In each row, because one long line would run through the labels.
+        // Draw a tick in each row, because one continuous line would cross the labels.
         {
           mark: { type: 'tick', size: 10, thickness: 1, color: COLOUR.text, orient: 'vertical' },
           encoding: { x: x('same'), y },

@@ -5,7 +5,7 @@ import { type Chart, COLOUR, MARGINS, WIDTHS } from './draw.ts';
 
 const ROW_HEIGHT = 18;
 const FONT_SIZE = 11;
-/** No font is available here to measure a name. */
+/** An estimate, because no font metrics are available here. */
 const CHARACTER_WIDTH = 6.1;
 
 /** A function with at least this share of its cost missing from the baseline looks new. */
@@ -60,7 +60,7 @@ export function flameChart(stored: readonly Frame[], what: string, suspects: rea
       rows: frames.map((one) => [one.name, String(one.depth + 1), formatShare(one.share), changeText(one)]),
     },
     spec: (width) => {
-      // It has no axes, so it also takes their margins.
+      // The chart has no axes, so it extends into their margins.
       const whole = WIDTHS[width];
       const values = frames.map((frame) => {
         const { start, share, depth, change } = frame;
@@ -82,7 +82,7 @@ export function flameChart(stored: readonly Frame[], what: string, suspects: rea
   };
 }
 
-/** The whole name if it fits, or else the function without its package and type. */
+/** Returns the full name if it fits, or else the function name without its package and type. */
 function labelOf({ name, change }: Frame, characters: number): string {
   const sign = change === 0 ? '' : change > 0 ? '▲ ' : '▼ ';
   const [whole, short] = [sign + name, sign + name.replace(/^.*\./, '')];

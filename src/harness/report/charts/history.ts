@@ -3,7 +3,7 @@ import type { HistoryRow } from '../probe-history.ts';
 import { latencyLines, linesLegend, verticalLines, scaled } from './axes.ts';
 import type { Chart } from './draw.ts';
 
-/** p50 and p99 of all probes of one disk, with the changes of the p99. */
+/** Charts the p50 and p99 of all probes of one disk, and marks sustained changes in p99. */
 export function historyChart(
   rows: readonly HistoryRow[],
   budgetMs: number,

@@ -1,4 +1,4 @@
-/** Both sides of a gate over the time for which they stayed up. The rounds follow each other on one axis. */
+/** Charts the baseline and the candidate during the cluster stage. The rounds are laid end to end on one time axis. */
 import { SIDES, type Round, type Side } from '../../results/gate.ts';
 import { formatBytes, formatMs } from '../../results/run/index.ts';
 import { largest, sum } from '../../results/stats/index.ts';
@@ -70,7 +70,7 @@ function roundMarks(rounds: readonly Round[]): TimeMark[] {
     .map((_, i) => ({ t: startOf(rounds, i + 1), letter: 'R', label: 'restart for the next round' }));
 }
 
-/** The highest value in each of at most `most` stretches of time. */
+/** Splits the time into at most `most` intervals, and returns the maximum of each. */
 function highest(rounds: readonly Round[], figure: Figure, side: Side, most: number): { t: number; value: number }[] {
   const seconds = rounds.flatMap(({ series }) => series[side][figure]).map((value, t) => ({ t, value }));
   const stretches = grouped(seconds, most, (t, _, group) => ({

@@ -12,12 +12,12 @@ const MARKED = [
   { verdict: 'inconclusive', label: 'inconclusive', colour: 'text' },
 ] as const;
 
-/** `2026-03-14 09:26`, in UTC. */
+/** Formats a timestamp as `2026-03-14 09:26`, in UTC. */
 export function dateText(iso: string): string {
   return iso.slice(0, 16).replace('T', ' ');
 }
 
-/** One metric over the dates, with its changes, and each version where it began. */
+/** Charts one metric over time, and marks sustained changes and version changes. */
 export function trendChart(entries: readonly HistoryEntry[], trend: Trend): Chart | undefined {
   const { name, format } = shownMetric(trend.metric);
   if (entries.length < 2) return undefined;
@@ -80,14 +80,14 @@ function spec(entries: readonly HistoryEntry[], trend: Trend, width: WidthName):
   return { layer: [...limits, ...drawn, ...signs, ...versions, verticalLines('t', moves)] };
 }
 
-/** Leaves out the times whose labels would overlap. */
+/** Drops the times whose labels would overlap. */
 function apart(times: readonly number[], gapMs: number): number[] {
   const kept: number[] = [];
   for (const t of times) if (t - (kept.at(-1) ?? -Infinity) >= gapMs) kept.push(t);
   return kept;
 }
 
-/** From 0 to above `most`. From a KiB on, bytes are round in powers of two. */
+/** Returns round axis ticks from 0 to above `most`. From 1 KiB up, byte values use powers of two. */
 function roundTicks(most: number, isBytes: boolean): number[] {
   const rough = (most > 0 ? most : 1) / 4;
   const base = isBytes && most >= 1023.5 ? 2 : 10;

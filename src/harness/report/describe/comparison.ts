@@ -1,4 +1,4 @@
-/** Stored runs of a baseline and a candidate. */
+/** Describes a comparison of stored baseline and candidate runs. */
 import { SIDES, type Reason } from '../../results/gate.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, type Cell, list, section, table } from '../blocks.ts';

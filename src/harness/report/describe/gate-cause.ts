@@ -1,4 +1,4 @@
-/** After a gate has failed: where the candidate spends more, and what to type next. */
+/** Describes a failed gate's profile diff, and how to accept the regression. */
 import { shellWord } from '../../../common/base/shell.ts';
 import { failedMetrics } from '../../judge/gate/ranking.ts';
 import type { CostKind, Explanation, GateDocument } from '../../results/gate.ts';
@@ -35,17 +35,17 @@ export function acceptSection(gate: ResultOf<'gate'>): Blocks {
   return section('To accept this regression', paragraph(advice), paste(file, 'yaml'));
 }
 
-/** Assumed: about one release of Kubernetes. */
+/** Assumed: about one Kubernetes release cycle. */
 const ACCEPTED_DAYS = 120;
 
-/** A file for `--accepted` with which these regressions pass. Undefined if no metric failed. */
+/** Generates an `--accepted` file that lets these regressions pass. Undefined if no metric failed. */
 export function acceptedFile(gate: Pick<GateDocument, 'results' | 'startedAt' | 'candidate'>): string | undefined {
   const until = new Date(Date.parse(gate.startedAt) + ACCEPTED_DAYS * 86_400_000);
   if (Number.isNaN(until.getTime())) return undefined;
   const reason = JSON.stringify(`Expected with ${gate.candidate.target}`);
   const entries = failedMetrics(gate.results).map(({ metric, ratio = 1, interval = [ratio, ratio], worstRatio }) => {
     const { better, margin } = metricOf(metric);
-    // The next gate passes only if it is clearly within the limit, so the usual margin comes on top.
+    // The next gate only passes if it is clearly within the bound, so add the usual margin.
     const worst = (worstRatio ?? (better === 'lower' ? interval[1] : 1 / interval[0])) * (1 + margin);
     const key = metric.includes('.') ? JSON.stringify(metric) : metric;
     const upTo = `${5 * Math.ceil(20 * (worst - 1))}%`;

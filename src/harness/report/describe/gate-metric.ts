@@ -1,4 +1,4 @@
-/** One metric of a gate, as the summary, the table and the chart show it. */
+/** Formats one gate metric for the summary, the table and the chart. */
 import { isOfStage, metricOf } from '../../judge/gate/metrics.ts';
 import { byBlame, shareOfLimit } from '../../judge/gate/ranking.ts';
 import { LEAST_ROUNDS } from '../../judge/gate/rounds.ts';
@@ -10,7 +10,7 @@ import type { Mark } from '../blocks.ts';
 import { shownMetric } from '../metric.ts';
 import { ifKnown, joined } from './parts.ts';
 
-/** The worst first. */
+/** Marks in order of severity. */
 const ORDER: readonly Mark[] = ['fail', 'inconclusive', 'warning', 'pass', 'info'];
 
 export function hasFigures({ baseline, candidate }: MetricResult): boolean {
@@ -22,7 +22,7 @@ export function tooFew({ metric, pairs, couldHaveSeen }: MetricResult): 'pairs' 
   return couldHaveSeen === undefined ? 'pairs' : undefined;
 }
 
-/** The value up to which no change of a metric matters, or 0. */
+/** Returns the absolute value below which a metric cannot regress, or 0 if it has none. */
 export function absoluteThreshold({ metric, smallestEffect = 0 }: MetricResult): number {
   return limitOf(0, { ...metricOf(metric), smallestEffect });
 }
@@ -36,7 +36,7 @@ export function hasOutliers({ metric, worseIn = 0 }: MetricResult): boolean {
   return worseIn > 0 && !isOfStage(metric);
 }
 
-/** A metric that passed gets no tick if it was measured over its threshold, or had outliers. A warn-only metric decides nothing. */
+/** A passing metric gets a warning if it was measured above its threshold or had outliers. A warn-only metric is never marked as failed. */
 export function markOf(result: MetricResult): Mark {
   const { verdict, action } = result;
   if (verdict === 'pass') return isOverThreshold(result) || hasOutliers(result) ? 'warning' : 'pass';
@@ -44,7 +44,7 @@ export function markOf(result: MetricResult): Mark {
   return verdict === 'fail' || (isOverThreshold(result) && tooFew(result) === undefined) ? 'warning' : 'info';
 }
 
-/** By their mark, and then by how much of its limit the change is. */
+/** Sorts by mark, then by the size of the change relative to the threshold. */
 export function worstMetricsFirst(results: readonly MetricResult[]): MetricResult[] {
   return results.toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)) || byBlame(a, b));
 }
@@ -73,7 +73,7 @@ export function limitText(result: MetricResult): string | undefined {
   return joined([effectText(metric, smallestEffect), floor, acceptedUntil && `(accepted until ${acceptedUntil})`], ' ');
 }
 
-/** Rounds to whole percent from 10% on. */
+/** Formats a change, rounded to a whole percent at 10% and above. */
 export function roundedChangeText(ratio: number): string {
   return changeText(Math.abs(ratio - 1) < 0.1 ? ratio : Math.round(100 * ratio) / 100);
 }
@@ -84,7 +84,7 @@ export function boundsText({ interval, couldHaveSeen }: MetricResult): string | 
   return interval?.map((ratio) => roundedChangeText(ratio).replace('%', '')).join(' to ');
 }
 
-/** For rounds, and for a regression that comes and goes, a count stands in place of the interval. */
+/** Formats the confidence interval. Cluster metrics and intermittent regressions show a count instead. */
 export function intervalText(result: MetricResult): string | undefined {
   const { metric, pairs, worseIn, worstRatio } = result;
   if (worseIn && isOfStage(metric)) return `over threshold in ${worseIn} of ${countOf(pairs, 'round')}`;

@@ -1,4 +1,4 @@
-/** A gate at a glance: the verdict, the key metrics, whatever is worse or better, and the next step. */
+/** The summary of a gate: the verdict, key metrics, regressions, improvements and next steps. */
 import { isOfStage, metricOf } from '../../judge/gate/metrics.ts';
 import { nextSteps } from '../../judge/gate/next-step.ts';
 import { decidingResult, isProblem } from '../../judge/gate/ranking.ts';
@@ -27,11 +27,11 @@ import { ifKnown, joined } from './parts.ts';
 
 type Gate = ResultOf<'gate'>;
 
-/** Always shown, if they were measured. */
+/** These metrics are always shown if they were measured. */
 const KEY_METRICS = ['writeP50Ms', 'writeP99Ms', 'maxRatePerS', 'readP50Ms'];
-/** Besides the key metrics. Further regressions, warnings and improvements are named below the table. */
+/** The row limit, not counting the key metrics. Further regressions, warnings and improvements are listed below the table. */
 const MAX_NOTABLE_ROWS = 7;
-/** Unless the gate failed, the metrics that came closest to their threshold fill a shorter table. */
+/** Unless the gate failed, a shorter table is padded with the metrics closest to their thresholds. */
 const MIN_ROWS = 3;
 
 const COLUMNS = ['Metric', 'Baseline', 'Candidate', 'Change (95% CI)', 'Threshold'];
@@ -42,7 +42,7 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
   const marked = (mark: string): MetricResult[] => measured.filter((one) => markOf(one) === mark);
   const [failed, undecided, warnings] = [marked('fail'), marked('inconclusive'), marked('warning')];
   const improved = marked('pass').filter((one) => one.improved);
-  // A fail ends the gate, so most other metrics have had no time to be decided.
+  // A fail stops the gate, so most other metrics are inconclusive only for lack of time.
   const notable = [...failed, ...(gate.verdict === 'fail' ? [] : undecided), ...warnings, ...improved.toReversed()];
   const rows = new Set([
     ...notable.slice(0, MAX_NOTABLE_ROWS),
@@ -69,7 +69,7 @@ export function gateSummary(gate: Gate): Pick<AnswerBlock, 'verdict' | 'text' | 
       [...rows].some(mediansDiffer) &&
         'Change is computed per pair, so it can differ from the ratio of the two medians.',
       ...[...rows].map(floorText),
-      // The list of what was covered is long, and stands in the details.
+      // The coverage list is long, so it only appears in the details.
       ...gate.notes.filter((_, i) => i !== gate.coverageNoteIndex),
     ]),
   ];
@@ -99,7 +99,7 @@ function headline({ verdict }: Gate, deciding: MetricResult | undefined, warning
   if (verdict === 'fail') return hasOutliers(deciding) ? outlierText(deciding) : regressionText(deciding);
   const lacking = tooFew(deciding);
   if (lacking !== undefined) return `Too few ${lacking} to tell whether “${name}” regressed.`;
-  // Some pairs or rounds can be far over the limit while the typical one is within it.
+  // A few pairs or rounds can be far above the threshold even if the mean is within it.
   return isOverThreshold(deciding) || deciding.worseIn
     ? `${name} may have regressed.`
     : `${name} varies too much to rule out a regression.`;
@@ -128,7 +128,7 @@ function restText(passed: number, undecided: number, { verdict, preset }: Gate):
   return counts === '' ? undefined : `Other metrics: ${counts}.`;
 }
 
-/** Names the metric whose margin is furthest from its threshold, because a pass says least about that one. */
+/** Names the metric whose margin is furthest from its threshold, because the pass is weakest for that metric. */
 function widestMarginText(results: readonly MetricResult[]): string | undefined {
   const width = ({ ruledOut = 0, smallestEffect = 1 }: MetricResult): number => ruledOut / smallestEffect;
   const [widest] = results.filter((one) => one.action === 'fail' && width(one) > 1).sort((a, b) => width(b) - width(a));
@@ -145,7 +145,7 @@ function noiseText(result: MetricResult): string | undefined {
   return `${nameOf(result)} varied by ${formatShare(noise)} over ${measured}. To pass, it must be shown to be within ${effectText(metric, margin)}.`;
 }
 
-/** Assumed: a reader who divides the two values notices five percent. */
+/** Assumed: a reader who divides the two medians would notice a 5% discrepancy. */
 function mediansDiffer({ metric, baseline = 0, candidate = 0, ratio }: MetricResult): boolean {
   return (
     ratio !== undefined && metricOf(metric).floor === undefined && Math.abs(candidate / baseline / ratio - 1) > 0.05

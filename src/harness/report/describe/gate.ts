@@ -1,4 +1,4 @@
-/** A gate, and the self-test that counts its false alarms. */
+/** Describes a gate, and the self-test that counts false alarms. */
 import { decidingResult } from '../../judge/gate/ranking.ts';
 import { isOfStage, metricOf } from '../../judge/gate/metrics.ts';
 import { floored, limitOf } from '../../judge/gate/worse.ts';
@@ -45,7 +45,7 @@ export function describeGate(gate: ResultOf<'gate'>, { summary }: ReportOptions 
   const { partial, startedAt, environment } = gate;
   const pairs = 'pairCount' in gate ? gate.pairCount : gate.pairs.length;
   const { rounds = [] } = gate;
-  // A line of a history has only the results.
+  // A gate read from a history file has results, but no rounds.
   const roundCount = gate.results.find(({ metric }) => isOfStage(metric))?.pairs ?? 0;
   const measured = joined(
     [roundCount > 0 && countOf(roundCount, 'round'), (pairs > 0 || roundCount === 0) && countOf(pairs, 'pair')],
@@ -123,12 +123,12 @@ function tableRow(result: MetricResult): Cell[] {
   ];
 }
 
-/** With too few pairs there is no interval to draw, but the metric that the headline names is always drawn. */
+/** Skips metrics with too few pairs for an interval, except the one in the headline. */
 function changeOf(result: MetricResult, rounds: readonly Round[], isDeciding: boolean): Change[] {
   const { metric, verdict, baseline = 0, candidate = 0 } = result;
   if (tooFew(result) === 'pairs' && verdict === 'inconclusive' && !isDeciding) return [];
   const known = metricOf(metric);
-  // A line of a history has no rounds, but their medians.
+  // A gate read from a history file has only the medians of its rounds.
   const measured =
     rounds.length > 0
       ? rounds.map((one) => ({ baseline: one.baseline[metric], candidate: one.candidate[metric] }))

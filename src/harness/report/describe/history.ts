@@ -1,4 +1,4 @@
-/** Runs or gates over the dates. */
+/** Describes a history of runs or gates. */
 import type { History, HistoryEntry, Series } from '../../results/gate.ts';
 import { LEAST_FOR_CHANGE } from '../../judge/gate/spread.ts';
 import { countOf } from '../../results/run/index.ts';
@@ -19,7 +19,7 @@ export function describeHistory({ series, warnings }: History): Blocks {
     ? `Too few results to detect changes: at least ${LEAST_FOR_CHANGE} are needed.`
     : 'No sustained changes found.';
   const more = others.length === 0 ? '' : ` (${countOf(others.length, 'more change')} below)`;
-  // Failed requests, stalls and elections are in no trend.
+  // Failed requests, stalls and elections do not show up in any trend.
   const failed = series.filter(({ entries }) => entries.at(-1)!.verdict === 'fail').map(({ name }) => name);
   const alarm = failed.length === 0 ? '' : `The latest result failed (${failed.join(', ')}). `;
   return [

@@ -2,9 +2,9 @@
  * Finds where a series changes to another level, such as the minute at which burst credits ran out, and whether it ends in a
  * steady state.
  *
- * PELT minimises the squared error plus a penalty for every change. It uses no random numbers, so the same series always gives
+ * PELT minimizes the squared error plus a penalty for every change. It uses no random numbers, so the same series always gives
  * the same result. The search works on logarithms, because latencies and rates change by factors. A running median of three
- * removes single spikes. The noise is estimated from the differences of neighbouring block means, so that slow drift does not
+ * removes single spikes. The noise is estimated from the differences of neighboring block means, so that slow drift does not
  * count as a step. A change is kept only if the medians on its two sides differ by the minimum effect and the rank-sum test
  * finds them different.
  *
@@ -26,7 +26,7 @@ export interface ChangePoint {
 }
 
 interface ChangePointOptions {
-  /** The smallest relative change between medians that counts: 0.2 is 20 %. */
+  /** The smallest relative change between medians that counts: 0.2 is 20%. */
   readonly minimumEffect?: number;
   /** The smallest number of values in a segment. */
   readonly minimumSegment?: number;
@@ -104,7 +104,7 @@ function optimalCuts(values: Float64Array, penalty: number, minimumSegment: numb
   return cuts.reverse().slice(1);
 }
 
-/** Drops the smallest insufficient change, again and again, until all that remain are large and significant. */
+/** Repeatedly drops the weakest change until all remaining changes are large and significant. */
 function keepReal(
   series: ArrayLike<number>,
   cuts: readonly number[],

@@ -1,4 +1,4 @@
-/** Math.max and Math.min for lists of any length: a call overflows the stack at about 120,000 arguments. */
+/** Math.max and Math.min for arrays of any length. Spreading more than about 120,000 arguments overflows the stack. */
 
 export function largest(values: readonly number[], least = -Infinity): number {
   return values.reduce((a, b) => Math.max(a, b), least);

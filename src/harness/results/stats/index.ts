@@ -1,7 +1,8 @@
 /**
- * Statistics: what the samples show, and how certain that is.
+ * Statistical estimates, tests and confidence intervals.
  *
- * All functions are pure; those that resample take a seeded `Random`. No interval covers events that did not occur during the measurement.
+ * All functions are pure, and those that resample take a seeded `Random`. Intervals do not account for events that never occurred
+ * during the measurement.
  */
 export { ascending, interpolatedQuantile, median, nearestRank } from './quantile.ts';
 export { binomialUpperTail, firstTrue, quantileRanks, shareConfidence } from './quantile-interval.ts';

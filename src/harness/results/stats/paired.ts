@@ -1,21 +1,23 @@
 /**
- * Fisher's randomization test for pairs, and the interval that belongs to it.
+ * Fisher's randomization test for paired samples, and the matching confidence interval.
  *
- * It assumes only that noise is as likely to favour one side of a pair as the other, which the random order within each pair
- * ensures. Unlike a test of ranks it weighs how large each difference is, so a small hiccup cancels no long stall.
+ * The test only assumes that noise is equally likely to favor either side of a pair. A gate randomizes the order within its
+ * pairs, and alternates it between its rounds. Unlike a rank test, this test weighs the size of each difference, so a small spike
+ * does not cancel out a long stall.
  *
- * Sources: Fisher, "The Design of Experiments" (1935), ch. 3. For the interval: Hartigan, "Using Subsample Values as Typical Values" (1969).
+ * Sources: Fisher, "The Design of Experiments" (1935), ch. 3. For the interval: Hartigan, "Using Subsample Values as Typical
+ * Values" (1969).
  */
 import { seededRandom } from '../../../common/base/random.ts';
 import { ascending } from './quantile.ts';
 import { sum } from './sum.ts';
 
-/** Up to this many pairs, all subsets are tried. Of more pairs, equally many subsets are drawn, always the same ones. */
+/** Up to this many pairs, all subsets are enumerated. With more pairs, the same number of subsets is sampled with a fixed seed. */
 const MAX_EXACT_PAIRS = 12;
 
-/** The pairs beyond those are added in blocks, so that one byte says which pairs of a block a subset holds. */
+/** Further pairs are added in blocks, so that one byte encodes which pairs of a block are in a subset. */
 const BLOCK_PAIRS = 8;
-/** For each block, one byte for each subset. The first subset is empty. */
+/** One byte per subset for each block. The first subset is empty. */
 const memberships: Uint8Array[] = [];
 
 function membership(block: number): Uint8Array {
@@ -27,7 +29,7 @@ function membership(block: number): Uint8Array {
   return memberships[block];
 }
 
-/** Reused, because a gate runs hundreds of tests after each pair. */
+/** These buffers are reused, because a gate runs hundreds of tests after each pair. */
 const SUMS = new Float64Array(2 ** MAX_EXACT_PAIRS);
 const BLOCK_SUMS = new Float64Array(2 ** BLOCK_PAIRS);
 
@@ -65,13 +67,13 @@ export function pAboveZero(differences: readonly number[]): number {
   return asLarge / sums.length;
 }
 
-/** One figure of both sides, measured one after the other. Absent where a side did not measure it. */
+/** One metric for both sides of a pair. A value is undefined if that side did not measure it. */
 export interface PairedFigure {
   readonly baseline: number | undefined;
   readonly candidate: number | undefined;
 }
 
-/** ln(candidate / baseline) of the pairs with two positive numbers. What slowed down both sides of a pair cancels out. */
+/** Returns ln(candidate / baseline) for each pair with two positive values. Noise that hits both sides of a pair cancels out. */
 export function logRatios(pairs: readonly PairedFigure[]): number[] {
   return pairs
     .filter(({ baseline = 0, candidate = 0 }) => baseline > 0 && candidate > 0)
@@ -85,10 +87,13 @@ export interface Ratio {
   readonly noise: number;
 }
 
-/** On each side of the 95 % interval. */
+/** The probability in each tail of the 95% confidence interval. */
 const INTERVAL_TAIL = 0.025;
 
-/** The geometric mean of candidate / baseline. Needs one pair of positive numbers. Below six pairs, the interval is only their range. */
+/**
+ * Returns the geometric mean of candidate / baseline. Needs at least one pair of positive values. With fewer than six pairs, the
+ * interval is just their range.
+ */
 export function ratioOf(pairs: readonly PairedFigure[]): Ratio {
   const logs = logRatios(pairs);
   const mean = sum(logs) / logs.length;

@@ -26,8 +26,8 @@ export function quantileRanks(n: number, q: number, alpha: number): QuantileRank
 }
 
 /**
- * How sure `samples` independent samples make that a share is below, or above, the allowed one, if `exceeding` of them exceed the
- * limit. Exact, by the binomial distribution.
+ * Returns the confidence that the true share of values over a limit is below, or above, `allowedShare`, given that `exceeding` of
+ * `samples` independent samples were over it. Uses the exact binomial distribution.
  */
 export function shareConfidence(
   exceeding: number,
@@ -47,7 +47,7 @@ export function binomialUpperTail(n: number, p: number, k: number): number {
   return betainc(p, k, n - k + 1);
 }
 
-/** The smallest whole number in [low, high] that meets a condition which all larger numbers meet too; `high` must meet it. */
+/** Binary search for the smallest integer in [low, high] that meets a monotonic condition. `high` must meet it. */
 export function firstTrue(low: number, high: number, condition: (value: number) => boolean): number {
   while (low < high) {
     const middle = Math.floor((low + high) / 2);

@@ -17,7 +17,7 @@ export function nearestRank(sorted: ArrayLike<number>, q: number): number {
   return sorted[Math.max(rank, 1) - 1]!;
 }
 
-/** Linear interpolation between neighbouring samples (Hyndman and Fan's type 7). */
+/** Linear interpolation between neighboring samples (Hyndman and Fan's type 7). */
 export function interpolatedQuantile(sorted: ArrayLike<number>, q: number): number {
   assert(sorted.length > 0 && q >= 0 && q <= 1, `interpolatedQuantile of ${sorted.length} samples at ${q}`);
   const position = q * (sorted.length - 1);

@@ -80,7 +80,7 @@ function solve(points: readonly ScalabilityPoint[]): ScalabilityLaw {
   return { lambda: 1 / a, sigma: b / a, kappa: c / a };
 }
 
-/** The factors with which the sum of the columns comes nearest to `target`, by Gram-Schmidt. The columns must be independent. */
+/** Solves a linear least squares problem by Gram-Schmidt orthogonalization. The columns must be linearly independent. */
 function leastSquares([first, ...rest]: readonly (readonly number[])[], target: readonly number[]): number[] {
   if (first === undefined) return [];
   const along = (column: readonly number[]): number => sum(first, (x, i) => x * column[i]!) / sum(first, (x) => x * x);

@@ -6,7 +6,7 @@ export function sum<Item>(items: readonly Item[], of: (item: Item, index: number
   return total;
 }
 
-/** Undefined if a part is unknown, or if there is none. */
+/** Returns undefined if any value is unknown or the list is empty. */
 export function sumIfKnown(values: readonly (number | undefined)[]): number | undefined {
   return values.length > 0 && values.every((value) => value !== undefined) ? sum(values) : undefined;
 }
