@@ -100,6 +100,6 @@ it('takes no side in an inconclusive comparison, and marks what is over a limit'
 it('marks the limit and inconclusive runs in a trend, and says how many results it needs', async () => {
   const history = historyOf([...NIGHTS.slice(0, 5), night(6, 100, { profile: LIMITED, verdict: 'inconclusive' })]);
   const page = await render(history, 'html');
-  for (const text of ['at least 9 are needed', 'limit (<span', '<span>inconclusive</span></li>', '>?</text>'])
+  for (const text of ['at least 9 are needed', 'limit: <span', '<span>inconclusive</span></li>', '>?</text>'])
     expect(page).toContain(text);
 });

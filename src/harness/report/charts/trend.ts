@@ -29,7 +29,7 @@ export function trendChart(entries: readonly HistoryEntry[], trend: Trend): Char
     caption: `Dates are in UTC.${trend.changes.length > 0 ? ' A dotted line marks a sustained change.' : ''}`,
     legend: [
       ...(lines.length === 1 ? [] : linesLegend(labels)),
-      ...(trend.limit === undefined ? [] : [limitEntry(`limit (${cell(trend.limit)})`)]),
+      ...(trend.limit === undefined ? [] : [limitEntry(`limit: ${cell(trend.limit)}`)]),
       ...MARKED.filter(({ verdict }) => entries.some((one) => one.verdict === verdict)).map(
         ({ verdict, ...entry }) => ({ ...entry, mark: 'letter', letter: MARKS[verdict].sign }) as const,
       ),
