@@ -35,7 +35,7 @@ it('passes with the entries that it printed, until their day', () => {
 });
 
 it('says in which direction each metric is worse, and why a large change passes', () => {
-  expect(FAILED.results.map((one) => limitText(one))).toEqual(['+2%', '-4.8%', '+25%', '+100% and 25 ms']);
+  expect(FAILED.results.map((one) => limitText(one))).toEqual(['+2%', '-4.8%', '+25%', '+100% and over 25 ms']);
 });
 
 it('lets git bisect skip what says nothing about the regression', async () => {
