@@ -1,5 +1,5 @@
-# Lets the Prometheus operator scrape watch.yaml, and alert on it. The operator ignores the prometheus.io annotations.
-# kube-prometheus-stack selects both objects by the name of its Helm release: write yours (helm list -A) in both labels.
+# Scrape configuration and alerts for the DaemonSet in watch.yaml. The Prometheus Operator ignores prometheus.io annotations.
+# kube-prometheus-stack selects both objects by Helm release name. Set both release labels to yours (see helm list -A).
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -30,9 +30,9 @@ spec:
           for: 10m
           labels: { severity: warning }
           annotations:
-            summary: 1% of the syncs on {{ $labels.node }} take over {{ $value | humanizeDuration }}; etcd allows 10 ms.
+            summary: Disk fsync p99 on {{ $labels.node }} is {{ $value | humanizeDuration }} (etcd's limit is 10 ms).
         - alert: EtcdmarkDiskStalls
           expr: increase(etcdmark_disk_stalls_total[1h]) > 0
           labels: { severity: warning }
           annotations:
-            summary: The disk of {{ $labels.node }} stood still long enough to cost etcd its leader.
+            summary: The disk on {{ $labels.node }} stalled long enough to trigger an etcd leader election.

@@ -1,5 +1,5 @@
-# Measures one sync per second on the disk of each control-plane node, and exports the latencies to Prometheus. They show what
-# a single probe misses: a neighbour at night, or the end of burst credits. prometheus.yaml has the alerts.
+# Times one fsync per second on each control-plane node's disk, and exports the latency to Prometheus. This catches what a single
+# probe misses, such as a noisy neighbor at night or exhausted burst credits. The alerts are in prometheus.yaml.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -35,7 +35,7 @@ spec:
         - { key: node-role.kubernetes.io/master, operator: Exists }
         - { key: CriticalAddonsOnly, operator: Exists }
       initContainers:
-        # Removes the folder when the pod ends. The other container sees only this folder, not the data of etcd.
+        # Removes the test directory when the pod terminates. The watch container sees only that directory, not etcd's data.
         - name: cleaner
           image: etcdmark
           imagePullPolicy: Never
@@ -107,5 +107,5 @@ spec:
             type: Directory
         - name: disk
           hostPath:
-            # Without a type, it is made with its container, and not before the image has run.
+            # No type is set, so the directory is created only when its container starts, after the image check.
             path: /var/lib/etcd/etcdmark-watch

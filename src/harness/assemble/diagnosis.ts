@@ -31,7 +31,7 @@ export function diagnose(parts: readonly Timeline[], facts: ClusterFacts, about:
   const found = findCauses(context);
   const answer = wordAnswer(found, context);
   const told = found[0].id === 'gap' ? found[0].gap.text : undefined;
-  const unseen = (timeline.gaps ?? []).flatMap(({ text }) => (text === told ? [] : `Not seen: ${text}`));
+  const unseen = (timeline.gaps ?? []).flatMap(({ text }) => (text === told ? [] : `Incomplete data: ${text}`));
   return {
     schemaVersion: 1,
     kind: 'diagnosis',
@@ -74,8 +74,8 @@ function changeTimes({ changes, timeline }: Case): string[] {
   if (changes.length === 0 || timeline.isUndated === true) return [];
   const shown = changes.slice(0, SHOWN_CHANGES).map((t) => dayAndTime(timeline.startedAt, t));
   const times = shown.map(([day, time], i) => (shown[i - 1]?.[0] === day ? time : `${day} ${time}`));
-  const more = changes.length > shown.length ? `, and last${atText(timeline, changes.at(-1))}` : '';
-  return [`The leader changed at ${times.join(', ')} UTC${more}.`];
+  const first = `The leader changed at ${times.join(', ')} UTC.`;
+  return [changes.length > shown.length ? `${first} The last change was${atText(timeline, changes.at(-1))}.` : first];
 }
 
 function troublesByMember({ members, timeline }: Case): string[] {
@@ -85,7 +85,7 @@ function troublesByMember({ members, timeline }: Case): string[] {
       const ms = longestOf(found)?.ms;
       return found.length === 0
         ? []
-        : `${countOf(totalOf(found), TROUBLES[kind])}${ms ? ` (up to ${formatMs(ms)})` : ''}`;
+        : `${countOf(totalOf(found), TROUBLES[kind])}${ms ? ` (max ${formatMs(ms)})` : ''}`;
     });
     const first = events.find(({ kind }) => kind in TROUBLES);
     return first === undefined ? [] : `${info.name}${atText(timeline, first.t, 'from')}: ${counts.join(', ')}.`;
@@ -93,15 +93,14 @@ function troublesByMember({ members, timeline }: Case): string[] {
 }
 
 export function wordAnswer(found: readonly [Explanation, ...Explanation[]], context: Case): Answer {
-  const [first, ...others] = [explain(found[0], context), ...found.slice(1).map((one) => explain(one, context))];
-  const isDisk = wasItTheDisk(found, context);
-  const opening = isDisk === undefined ? 'The cause: ' : isDisk ? 'Yes, ' : 'Not the disk: ';
+  const first = explain(found[0], context, wasItTheDisk(found, context) === false);
+  const others = found.slice(1).map((one) => explain(one, context));
   const named = [first, ...others].filter(({ cause }) => cause !== 'none' && cause !== 'unknown');
   return {
     cause: first.cause,
     ...definedOf({ member: first.member }),
-    text: first.isClause ? opening + first.text : first.text,
-    evidence: [...first.evidence, ...others.map(({ text }) => `Also: ${text}`)],
+    text: first.text,
+    evidence: [...first.evidence, ...others.map(({ text }) => `Also found: ${text}`)],
     steps: [...new Set([...first.steps, ...others.flatMap(({ steps }) => steps.slice(0, 1))])],
     causes: named.map(({ cause, member, text }) => ({ cause, ...definedOf({ member }), text })),
   };

@@ -25,7 +25,7 @@ export function liveSamples(metricsUrl: string, kernelAtStart: KernelCounters | 
     const when = { member, t, seconds: t - lastT };
     lastT = t;
     if (silentMs !== undefined)
-      return { ...when, answerMs: null, silentMs, error: `no answer for ${formatMs(silentMs)}` };
+      return { ...when, answerMs: null, silentMs, error: `no response for ${formatMs(silentMs)}` };
     if (metricsError !== undefined && status === undefined) return { ...when, answerMs: null, error: metricsError };
     const leaderBefore = leader;
     const process = kernel && kernelBefore && processBetween(kernelBefore, kernel);

@@ -27,7 +27,7 @@ export function filesAt(path: string, flag: string): string[] {
       .filter((name) => !HIDDEN.test(name))
       .map((name) => join(path, name))
       .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile());
-    if (files.length === 0) throw new Error('the folder has no files');
+    if (files.length === 0) throw new Error('the directory has no files');
     return files.sort();
   } catch (error) {
     throw new UsageError(`${flag} ${path} cannot be read: ${errorMessage(error)}`);

@@ -72,7 +72,7 @@ export async function readSavedMetrics(
     };
   });
   members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  const sources = [`${countOf(files.length, 'file')} of metrics, counted since etcd started`, ...cuts];
+  const sources = [`${countOf(files.length, 'metrics file')}, cumulative since etcd started`, ...cuts];
   return {
     startedAt: new Date(nowMs).toISOString(),
     durationS: 0,
@@ -117,8 +117,8 @@ async function answersIn(
   const openLine = /^\w+_count\b/.test(reader.openLine ?? '') ? undefined : reader.openLine;
   if (ofEtcd.length > 0) return { answers: ofEtcd, openLine };
   if (otherTool !== undefined) throw new UsageError(`--metrics ${file} ${otherTool}`);
-  const shown = first === undefined ? 'It is empty' : `Its first line is: ${excerptOf(first)}`;
-  throw new UsageError(`--metrics ${file} has no metrics of etcd: save the answer of a member's /metrics. ${shown}`);
+  const shown = first === undefined ? 'The file is empty' : `First line: ${excerptOf(first)}`;
+  throw new UsageError(`--metrics ${file} contains no etcd metrics: save the output of a member's /metrics. ${shown}`);
 }
 
 function savedOf(samples: readonly NamedSample[], name: string, file: string): Saved {
@@ -135,7 +135,7 @@ function savedOf(samples: readonly NamedSample[], name: string, file: string): S
 /** People leave out the count or the last buckets. Without both, nobody knows how many were slower. */
 function assertComplete({ bounds, count }: Buckets, metric: string, file: string): void {
   const last = bounds.at(-1);
-  if (last?.leS !== Infinity) throw damaged(file, `${metric} has neither the bucket le="+Inf" nor its _count`);
+  if (last?.leS !== Infinity) throw damaged(file, `${metric} has neither an le="+Inf" bucket nor a _count`);
   const isRising = bounds.every(
     (one, i) => Number.isSafeInteger(one.count) && one.count >= (bounds[i - 1]?.count ?? 0),
   );

@@ -32,11 +32,11 @@ export function timelineOfHistory(history: History): Timeline {
     samples,
     machine: [],
     events: [...restarts, ...members.flatMap((member) => failedScrapes(member, secondOf))],
-    sources: [`${formatSeconds(Math.round(secondOf(toMs)))} of Prometheus, read every ${formatSeconds(everyS)}`],
+    sources: [`${formatSeconds(Math.round(secondOf(toMs)))} of Prometheus data at ${formatSeconds(everyS)} resolution`],
     gaps: [
       ...warnings.map((warning) => ({
-        text: `Prometheus warns: ${warning}`,
-        next: 'Ask again when Prometheus has all its data',
+        text: `Prometheus returned a warning: ${warning}`,
+        next: 'Try again when Prometheus has complete data.',
       })),
       ...members.flatMap((member) => missingEnd(member, history)),
       ...missingMembers(history, samples),
@@ -81,12 +81,12 @@ function failedScrapes({ name, scrapes }: MemberHistory, secondOf: (ms: number) 
 /** Counters cover a hole in the middle, but not one at the end. */
 function missingEnd({ name, readings }: MemberHistory, { toMs, stepS }: History): Gap[] {
   if (readings.length < 2)
-    return [{ text: `Prometheus has under two scrapes of ${name}`, next: 'Give a longer --since' }];
+    return [{ text: `Prometheus has fewer than two scrapes of ${name}`, next: 'Increase --since.' }];
   const missingS = Math.round((toMs - readings.at(-1)!.atMs) / 1_000);
   if (missingS <= stepS + LOOKBACK_S) return [];
   return [
     {
-      text: `Prometheus has nothing of ${name} for the last ${formatSeconds(missingS)}`,
+      text: `Prometheus has no data for ${name} in the last ${formatSeconds(missingS)}`,
       next: `Add the log of ${name}: --log FILE`,
     },
   ];
@@ -98,8 +98,8 @@ function missingMembers({ members }: History, samples: readonly MemberSample[]):
   if (missing.length === 0) return [];
   return [
     {
-      text: `Prometheus has no metrics of member ${missing.join(' and ')}`,
-      next: 'Check that all members run, and that --selector matches them',
+      text: `Prometheus has no metrics for member ${missing.join(' and ')}`,
+      next: 'Check that all members are running, and that --selector matches them.',
     },
   ];
 }

@@ -24,15 +24,10 @@ import { CLUSTER_OPTIONS, clusterSettings } from './target-options.ts';
 
 export const DIAGNOSE_OPTIONS = {
   ...CLUSTER_OPTIONS,
-  durationS: option(
-    '--for',
-    measuredSeconds,
-    'How long to watch; with --watch, the time that each answer is about',
-    '1m',
-  ),
-  log: listOption('--log', text('FILE'), "A member's log, a folder of logs, or - for the standard input"),
-  metrics: listOption('--metrics', text('FILE'), 'A saved /metrics of a member, or some lines of it'),
-  offline: toggle('--offline', 'Contact no etcd: use only --log, --metrics and --prometheus'),
+  durationS: option('--for', measuredSeconds, 'How long to watch the cluster; with --watch, the sliding window', '1m'),
+  log: listOption('--log', text('FILE'), 'Log file, directory or archive, or - for stdin'),
+  metrics: listOption('--metrics', text('FILE'), "Saved output of a member's /metrics, complete or partial"),
+  offline: toggle('--offline', 'Do not connect to etcd; use only --log, --metrics and --prometheus'),
   limits: limitOption,
   strictCommits: STRICT_OPTION,
   ...PROMETHEUS_OPTIONS,
@@ -71,14 +66,17 @@ export async function diagnoseTask(args: DiagnoseArguments, context: TaskContext
       if (parts[0] === undefined || !(error instanceof OperationError)) throw error;
       const gap = isStandIn
         ? { text: error.text, next: error.next }
-        : { text: `the cluster cannot be watched: ${error.message}`, next: 'To judge only the past, add --offline' };
+        : {
+            text: `the live cluster could not be read: ${error.message}`,
+            next: 'To use only logs and stored metrics, add --offline.',
+          };
       if (settings.endpoints === undefined && !isStandIn)
-        progress.note('no etcd answers on this machine, so only the past is judged');
+        progress.note('no etcd is responding on this host; using only logs and stored metrics');
       else parts[0] = { ...parts[0], gaps: [...(parts[0].gaps ?? []), gap] };
     }
   }
   if (signal.aborted && parts.every(({ gaps = [] }) => gaps.length === 0))
-    parts[0] = { ...parts[0]!, gaps: [{ text: 'the diagnosis was interrupted', next: 'Run it again' }] };
+    parts[0] = { ...parts[0]!, gaps: [{ text: 'the diagnosis was interrupted', next: 'Run the command again.' }] };
   const about = { partial: signal.aborted, command: commandText(argv), environment: environmentOf(version) };
   return diagnose(parts, facts, about, limitsOf(args));
 }
@@ -95,7 +93,7 @@ async function readPast(args: DiagnoseArguments, context: TaskContext, reading: 
     throw new UsageError('--since and --until need --prometheus or --log');
   }
   if ([...log, ...metrics].filter((path) => path === '-').length > 1) {
-    throw new UsageError('- is given twice: the standard input can be read only once');
+    throw new UsageError('- is given twice, but stdin can be read only once: pass a file instead');
   }
   const nowMs = clock.wallMs();
   const saved = metrics.length === 0 ? undefined : await readSavedMetrics(metrics, nowMs, signal);
@@ -110,7 +108,7 @@ async function readPast(args: DiagnoseArguments, context: TaskContext, reading: 
   // A log is empty after each rotation, and the running cluster can still answer.
   const onEmpty = args.offline
     ? undefined
-    : (file: string): void => progress.note(`--log ${file} is empty, so it is left out`);
+    : (file: string): void => progress.note(`--log ${file} is empty and was skipped`);
   const logs = log.length === 0 ? undefined : await readLogs(log, { period, nowMs, signal, onProgress, onEmpty });
   return [logs, history && timelineOfHistory(history), saved].filter((part) => part !== undefined);
 }

@@ -11,7 +11,7 @@ const address: Kind<URL> = {
   parse: (typed, flag) => {
     const url = typed.includes('://') ? typed.trim() : `http://${typed.trim()}`;
     if (/^https?:/i.test(url) && URL.canParse(url)) return new URL(url);
-    throw new UsageError(`${flag} is not an address: write http://HOST:9090`);
+    throw new UsageError(`${flag} is not a valid URL: use http://HOST:9090`);
   },
 };
 
@@ -23,7 +23,7 @@ const instant: Kind<number> = {
     const [, day, time = '00:00', zone = 'Z'] = form.exec(typed.trim()) ?? [];
     const ms = Date.parse(`${day}T${time}${zone}`);
     if (day !== undefined && !Number.isNaN(ms) && new Date(day).toISOString().startsWith(day)) return ms;
-    throw new UsageError(`${flag}: '${typed}' is not a time: write 2025-03-04T10:00Z or 2025-03-04T11:00+01:00`);
+    throw new UsageError(`${flag}: '${typed}' is not a valid time: use 2025-03-04T10:00Z or 2025-03-04T11:00+01:00`);
   },
 };
 
@@ -35,7 +35,7 @@ const labelSelector: Kind<string> = {
     const matcher = /\s*([a-z_]\w*)\s*(=~|!~|!=|=)\s*(?:("(?:[^"\\]|\\.)*"|'[^'\\]*')|([^\s,"'{}=]+))\s*(?:,|$)/giy;
     const found = [...inner.matchAll(matcher)];
     if (found.map(([whole]) => whole).join('') !== inner) {
-      throw new UsageError(`${flag}: '${typed}' is not a list of labels: write job=etcd,cluster=prod`);
+      throw new UsageError(`${flag}: '${typed}' is not a valid label selector: use the form job=etcd,cluster=prod`);
     }
     return found.map(([, name, is, quoted, bare]) => `${name}${is}${quoted ?? JSON.stringify(bare)}`).join(',');
   },
@@ -47,21 +47,21 @@ const header: Kind<readonly [name: string, value: string]> = {
   parse: (typed, flag) => {
     const [, name, value] = /^([\w.-]+) *[:=] *([!-~][ -~]*)$/.exec(typed.trim()) ?? [];
     if (name !== undefined && value !== undefined) return [name.toLowerCase(), value];
-    throw new UsageError(`${flag} needs a name and a value in ASCII: write X-Scope-OrgID=TENANT`);
+    throw new UsageError(`${flag} needs a name and a value in ASCII, such as X-Scope-OrgID=TENANT`);
   },
 };
 
 export const PROMETHEUS_OPTIONS = grouped('Prometheus', {
-  prometheus: option('--prometheus', address, 'Read the metrics of etcd from this Prometheus'),
+  prometheus: option('--prometheus', address, 'Read etcd metrics from this Prometheus server'),
   sinceS: option('--since', seconds, 'How far to look back, such as 12h'),
-  untilMs: option('--until', instant, 'Look back from this time, in UTC unless it has an offset (default: now)'),
-  selector: option('--selector', labelSelector, 'Labels of the cluster, if there are several: job=etcd,cluster=prod'),
+  untilMs: option('--until', instant, 'End of the time range, in UTC unless it has an offset (default: now)'),
+  selector: option('--selector', labelSelector, 'Label selector for one cluster, such as job=etcd,cluster=prod'),
   prometheusTokenFile: option('--prometheus-token-file', text('FILE'), 'File with a bearer token for Prometheus'),
-  prometheusUser: secret(option('--prometheus-user', text('NAME:PASSWORD'), 'User of Prometheus')),
+  prometheusUser: secret(option('--prometheus-user', text('NAME:PASSWORD'), 'Basic auth credentials for Prometheus')),
   prometheusHeader: secret(
     listOption('--prometheus-header', header, "HTTP header, such as Mimir's X-Scope-OrgID=TENANT; can be repeated"),
   ),
-  prometheusCacert: option('--prometheus-cacert', text('FILE'), 'CA certificate that verifies Prometheus'),
+  prometheusCacert: option('--prometheus-cacert', text('FILE'), 'CA certificate for verifying Prometheus'),
 });
 
 type PrometheusArguments = Values<typeof PROMETHEUS_OPTIONS>;
@@ -102,7 +102,7 @@ export async function historyOf(
 function headersOf(args: PrometheusArguments, url: URL): Record<string, string> {
   const headers = new Map(args.prometheusHeader);
   if (headers.size < args.prometheusHeader.length)
-    throw new UsageError('--prometheus-header names a header twice: remove one of them');
+    throw new UsageError('--prometheus-header sets the same header twice: remove one of them');
   const authorization = authorizationOf(args, url);
   if (authorization === undefined) return Object.fromEntries(headers);
   if (headers.has('authorization'))
@@ -118,11 +118,12 @@ function authorizationOf(args: PrometheusArguments, { username, password }: URL)
   if (user !== undefined) {
     if (file !== undefined)
       throw new UsageError('--prometheus-token-file and a user cannot be combined: remove one of them');
-    if (!user.includes(':')) throw new UsageError('--prometheus-user needs a password: write NAME:PASSWORD');
+    if (!user.includes(':')) throw new UsageError('--prometheus-user needs a password: use NAME:PASSWORD');
     return `Basic ${Buffer.from(user).toString('base64')}`;
   }
   if (file === undefined) return undefined;
   const token = /^(?:Bearer )?([!-~]+)$/.exec(readUserText(file, '--prometheus-token-file').trim())?.[1];
-  if (token === undefined) throw new UsageError(`--prometheus-token-file ${file} must hold one line with the token`);
+  if (token === undefined)
+    throw new UsageError(`--prometheus-token-file ${file} must contain only the token, on one line`);
   return `Bearer ${token}`;
 }

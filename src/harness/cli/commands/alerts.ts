@@ -19,7 +19,9 @@ const pattern: Kind<string> = {
       new RegExp(value);
       return value;
     } catch {
-      throw new UsageError(`${flag}: '${value}' is not a regular expression: write kube-etcd or '.*etcd'`);
+      throw new UsageError(
+        `${flag}: '${value}' is not a valid regular expression: use a pattern such as kube-etcd or '.*etcd'`,
+      );
     }
   },
 };
@@ -28,27 +30,27 @@ export const alertsCommand = defineCommand({
   name: 'alerts',
   summary: SUMMARIES.alerts,
   examples: [
-    ['alerts > etcd-rules.yaml', 'A rule file of Prometheus'],
+    ['alerts > etcd-rules.yaml', 'Write a Prometheus rule file'],
     [
       'alerts --format prometheus-rule --rule-label release=monitoring',
-      'For kube-prometheus-stack, installed as monitoring',
+      'Print a PrometheusRule for a kube-prometheus-stack release named monitoring',
     ],
-    ['alerts --format grafana > etcd.json', 'A dashboard to import into Grafana'],
+    ['alerts --format grafana > etcd.json', 'Write a Grafana dashboard'],
   ],
   options: {
-    format: option('--format', oneOf(['rules', 'prometheus-rule', 'grafana']), 'What to print', 'rules'),
-    job: option('--job', pattern, 'The job that scrapes etcd (default: every job with the word etcd)'),
+    format: option('--format', oneOf(['rules', 'prometheus-rule', 'grafana']), 'Output format', 'rules'),
+    job: option('--job', pattern, 'Scrape job for etcd (default: any job with the word etcd in its name)'),
     labels: listOption(
       '--rule-label',
       label,
-      'Label by which the operator selects the PrometheusRule, such as release=monitoring',
+      'Label that the Prometheus Operator uses to select the rule, such as release=monitoring',
     ),
     limits: limitOption,
   },
   run: ({ format, job, labels, limits, json, quiet }, { stdout, stderr }) => {
     if (!json && format === 'prometheus-rule' && labels.length === 0 && !quiet) {
       stderr.write(
-        'kube-prometheus-stack ignores these rules unless you add --rule-label release=NAME; helm list -A shows the name\n',
+        'kube-prometheus-stack ignores these rules unless you add --rule-label release=NAME (find the release name with helm list -A)\n',
       );
     }
     const all = alerts(limits, job);

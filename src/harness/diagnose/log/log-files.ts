@@ -62,7 +62,7 @@ async function unpacked(file: LogFile, closers: Closers, signal: AbortSignal): P
     }
     if (error instanceof UsageError) throw error;
     throw new UsageError(
-      `--log ${file.path} is a zip that is cut off or damaged (${errorMessage(error)}): save it again`,
+      `--log ${file.path} is a truncated or corrupt zip archive (${errorMessage(error)}): save it again`,
     );
   }
 }
@@ -107,7 +107,7 @@ async function filesInZip({ path, given }: LogFile, closers: Closers): Promise<L
     files.push({ path: join(path, file.name), given, sizeBytes: file.sizeBytes, open });
   }
   if (files.length === 0 && path === given)
-    throw new UsageError(`${name} is a zip without files: give --log the logs, or a zip that holds them`);
+    throw new UsageError(`${name} is an empty zip archive: pass the log files, or an archive that contains them`);
   return files.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
@@ -132,7 +132,7 @@ async function filesInTar({ path, given }: LogFile, closers: Closers, signal: Ab
     const open = (): Readable => Readable.from(chunksAt(position));
     if (!isHidden(name)) files.push({ path: join(path, name), given, sizeBytes, open });
   }
-  if (files.length === 0) throw new Error('it has no files');
+  if (files.length === 0) throw new Error('the archive is empty');
   return files;
 }
 

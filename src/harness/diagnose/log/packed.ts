@@ -37,20 +37,20 @@ export interface Unread {
   readonly next: string;
 }
 
-export const UNPACK = 'Replace it with its unpacked contents, and run this again';
+export const UNPACK = 'Replace the file with its extracted contents, and try again.';
 
 export function unreadPacked(format: PackedFormat | undefined): Unread {
   if (format === 'age') {
     return {
-      why: 'is encrypted with age, as a support bundle of Talos 1.14 is by default',
-      next: `Decrypt it if you have the key, or save the logs again: ${TALOS_SUPPORT}`,
+      why: 'is encrypted with age, the default for Talos 1.14 support bundles',
+      next: `Decrypt the file if you have the key, or save the logs again: ${TALOS_SUPPORT}`,
     };
   }
   if (format === 'zip' || format === 'tar') {
     return {
-      why: `is a ${format} archive, which must be a file of its own: it cannot be read from a pipe or inside another archive`,
-      next: 'Save it as a file, and give that to --log',
+      why: `is a ${format} archive, which cannot be read from a pipe or from inside another archive`,
+      next: 'Save the archive as a separate file, and pass that to --log.',
     };
   }
-  return { why: `is packed${format ? ` with ${format}` : ''}, and cannot be read`, next: UNPACK };
+  return { why: `is in an unsupported archive or compression format${format ? ` (${format})` : ''}`, next: UNPACK };
 }

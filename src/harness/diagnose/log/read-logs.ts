@@ -74,16 +74,16 @@ async function readFiles(
   const counted = found.finish();
   const { lines, fromMs, toMs } = found;
   if (lines === 0 && counted.length === 0 && isAllRead && !signal.aborted)
-    throw new UsageError(`--log ${paths.join(', ')} has no line in this time: check --since and --until`);
+    throw new UsageError(`--log ${paths.join(', ')} has no lines in this time range: check --since and --until`);
   const gaps = read.flatMap((file) => file.gaps);
-  if (signal.aborted) gaps.push({ text: 'the logs were not read to their end', next: 'Run it again' });
+  if (signal.aborted) gaps.push({ text: 'the logs were only partly read', next: 'Run the command again.' });
   const isUndated = fromMs === Infinity;
   const startMs = Math.floor(isUndated ? nowMs : fromMs);
   const secondOf = (ms: number): number => Math.max(0, ms - startMs) / 1_000;
   const members = found.writers.members(startMs);
   if (lines === 0 && isAllRead && !signal.aborted) {
-    const where = ETCD_LOGS[members[0]?.distribution ?? ''] ?? `${POD_LOGS}, if it runs in a pod`;
-    gaps.push({ text: 'the logs have no line of etcd itself', next: `Add its log: ${where}` });
+    const where = ETCD_LOGS[members[0]?.distribution ?? ''] ?? `${POD_LOGS} (if etcd runs in a pod)`;
+    gaps.push({ text: 'the logs contain no lines from etcd itself', next: `Add the etcd log: ${where}` });
   }
   return {
     startedAt: new Date(startMs).toISOString(),
@@ -116,7 +116,7 @@ async function readFiles(
 const POD_LOGS = '--log /var/log/pods';
 const TALOS_LOG = 'talosctl logs etcd';
 const ETCD_LOGS: Readonly<Record<string, string>> = { k3s: 'journalctl -u k3s', rke2: POD_LOGS, talos: TALOS_LOG };
-const TALOS_HINT = `on Talos, give the output of ${TALOS_LOG}, or that of talosctl dmesg if etcd does not start`;
+const TALOS_HINT = `on Talos, pass the output of ${TALOS_LOG}, or of talosctl dmesg if etcd does not start`;
 /** How `talosctl service` begins, for one service and for all. */
 const TALOS_SERVICES = /^NODE +(?:SERVICE +STATE |\S+$)/;
 
@@ -132,17 +132,17 @@ function assertHasEtcd(given: string, files: readonly ReadFile[], onEmpty: LogOp
   const first = files.find((file) => file.first !== undefined)?.first;
   if (first === undefined) {
     if (onEmpty !== undefined) return onEmpty(given);
-    throw new UsageError(`--log ${given} is empty: etcd logs to the standard error, so save it with 2>&1`);
+    throw new UsageError(`--log ${given} is empty: etcd logs to stderr, so capture its output with 2>&1`);
   }
   const hint =
     files.find((file) => file.hint !== undefined)?.hint ??
     (/^(# (HELP|TYPE) |etcd_\w+[{ ])/.test(first)
-      ? 'use --metrics for it'
-      : 'give what a member wrote, as text, gzip, zip or tar');
+      ? 'use --metrics for a metrics file'
+      : "pass a member's log as text, gzip, zip or tar");
   throw new UsageError(
     files[0]!.path === given
-      ? `--log ${given} is not a log of etcd: ${hint}. Its first line is: ${excerptOf(first)}`
-      : `--log ${given} has no log of etcd in its ${countOf(files.length, 'file')}: ${hint}`,
+      ? `--log ${given} is not an etcd log: ${hint}. First line: ${excerptOf(first)}`
+      : `--log ${given} has no etcd log in its ${countOf(files.length, 'file')}: ${hint}`,
   );
 }
 
@@ -165,16 +165,17 @@ async function readLog(
     const { lines, newLines, reports, damaged } = part;
     if (part.hasRke2) read.hint = `RKE2 runs etcd in a pod, so use ${POD_LOGS}`;
     else if (part.hasTalos || TALOS_SERVICES.test(read.first ?? '')) read.hint = TALOS_HINT;
-    else if (part.hasTemporaryEtcd) read.hint = `it has only the temporary etcd of a start. On RKE2, use ${POD_LOGS}`;
+    else if (part.hasTemporaryEtcd)
+      read.hint = `it covers only the temporary etcd that runs at startup. On RKE2, use ${POD_LOGS}`;
     if (isOfEtcd && lines === 0 && first !== undefined) {
-      const text = `${section ?? path} has no line that was understood, only such as: ${excerptOf(first)}`;
-      read.gaps.push({ text, next: 'Read that log: etcd may not have started' });
+      const text = `${section ?? path} has no recognizable etcd lines. First line: ${excerptOf(first)}`;
+      read.gaps.push({ text, next: 'Check that log, because etcd may not have started.' });
     }
     if (lines + reports === 0) return;
     read.used.push({ file: path, ...definedOf({ section }), lines: newLines, repeated: part.repeated, reports });
     if (damaged === undefined || read.gaps.length > 0) return;
-    const text = `${path} has lines that are cut or were not understood, such as: ${excerptOf(damaged)}`;
-    read.gaps.push({ text, next: 'Save the log again, whole and without a pager' });
+    const text = `${path} has truncated or unrecognized lines, such as: ${excerptOf(damaged)}`;
+    read.gaps.push({ text, next: 'Save the complete log again, without a pager.' });
   };
   const accepts = (head: Buffer): boolean => (read.format = packedFormat(head)) === undefined;
   for await (const lines of linesOf(file, '--log', signal, { onBytes, accepts })) {
@@ -224,8 +225,8 @@ function sourceText(lines: number, read: readonly ReadFile[]): string {
   const isPlain = unused === 0 && parts.every(({ section }) => section === undefined);
   const where = isPlain ? countOf(parts.length, 'log') : [...names.slice(0, SHOWN_PARTS), ...more].join(', ');
   const left = [
-    ...(repeated > 0 ? [countOf(repeated, 'repeated line')] : []),
-    ...(unused > 0 ? [`${countOf(unused, 'file')} without etcd`] : []),
+    ...(repeated > 0 ? [countOf(repeated, 'duplicate line')] : []),
+    ...(unused > 0 ? [countOf(unused, 'non-etcd file')] : []),
   ];
-  return `${countOf(lines, 'line')} in ${where}${left.length > 0 ? ` (left out: ${left.join(', ')})` : ''}`;
+  return `${countOf(lines, 'line')} in ${where}${left.length > 0 ? ` (skipped: ${left.join(', ')})` : ''}`;
 }

@@ -49,7 +49,7 @@ export class Writers {
       }
       if (writer.index >= MOST_WRITERS) {
         throw new UsageError(
-          `with --log ${whence.file}, the logs are of more than ${MOST_WRITERS} members: give the logs of one cluster`,
+          `with --log ${whence.file}, the logs cover more than ${MOST_WRITERS} members: pass the logs of one cluster only`,
         );
       }
       this.#current.set(key, writer);

@@ -56,7 +56,9 @@ function unplannedStarts(life: readonly MemberEvent[], { members }: Timeline): M
     if (start.kind !== 'start') return [];
     const before = turns[i - 1];
     const wasKilled = before === undefined ? start.t - loggedFromT > HANDOVER_S : before.kind === 'start';
-    return wasKilled ? [{ ...start, kind: 'restart' as const, text: 'no orderly stop came before it' }] : [];
+    return wasKilled
+      ? [{ ...start, kind: 'restart' as const, text: 'started without a preceding clean shutdown' }]
+      : [];
   });
 }
 

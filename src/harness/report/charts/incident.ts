@@ -6,14 +6,14 @@ import { EVENT_MARKS, TABLE_ROWS, withMarks } from './time.ts';
 import { LABEL, layer, scaled } from './axes.ts';
 
 const STYLES: Readonly<Record<MarkKind, { readonly label: string; readonly colour: ColourName }>> = {
-  still: { label: 'paused or down', colour: 'fail' },
+  still: { label: 'stalled or down', colour: 'fail' },
   disk: { label: 'slow disk', colour: 'accent' },
   heartbeat: { label: 'late heartbeats', colour: 'second' },
   peer: { label: 'slow or lost peer', colour: 'third' },
   request: { label: 'slow or large requests', colour: 'fourth' },
   error: { label: 'alarm or warning', colour: 'fifth' },
 };
-const PLANNED = { letter: 'P', label: 'election at a start or as planned' };
+const PLANNED = { letter: 'P', label: 'planned or startup election' };
 const [NAME_PX, ROW_PX] = [24, 12];
 
 /** One lane for each member, with one row for each kind of trouble. */
@@ -45,9 +45,9 @@ export function incidentChart({ members, incident }: Diagnosis): Chart | undefin
   const height = lanes.length * lanePx + 6;
   const y = scaled('top', [height, 0], null, { nice: false });
   return withMarks(elections, toT - fromT, {
-    title: 'Timeline',
-    caption: `From ${clockText(startedAt, fromT)} to ${clockText(startedAt, toT)}. The rows of each lane are in the order of the legend.`,
-    description: `${countOf(marks.length, 'period')} of trouble and ${countOf(elections.length, 'election')}.`,
+    title: 'Events per member over time',
+    caption: `From ${clockText(startedAt, fromT)} to ${clockText(startedAt, toT)}. Each member has one row per event type, in legend order.`,
+    description: `${countOf(marks.length, 'problem period')} and ${countOf(elections.length, 'leader election')}.`,
     legend: kinds.map((kind) => ({ ...STYLES[kind], mark: 'line' })),
     height,
     layers: (width) => {
@@ -68,13 +68,15 @@ export function incidentChart({ members, incident }: Diagnosis): Chart | undefin
       return [bars(lanes, COLOUR.shade), ...troubles, layer(lanes, mark, { x, y, text: { field: 'name' } })];
     },
     table: {
-      columns: ['Time', 'Member', 'What', 'Longest'],
+      columns: ['Time', 'Member', 'Event', 'Max duration'],
       rows: rows
         .slice(0, TABLE_ROWS)
         .sort((a, b) => a.t - b.t)
         .map(({ t, cells }) => [clockText(startedAt, t), ...cells]),
       note:
-        rows.length > TABLE_ROWS ? `The ${TABLE_ROWS} most important of ${rows.length}. --json has all.` : undefined,
+        rows.length > TABLE_ROWS
+          ? `Showing the ${TABLE_ROWS} most important of ${rows.length} events. Use --json for all of them.`
+          : undefined,
     },
   });
 }

@@ -21,9 +21,9 @@ export function syncChart({ members, series, startedAt, durationS }: Diagnosis):
   const labels = shown.map(({ name }) => name);
   const slowest = values.toSorted((a, b) => b.ms - a.ms).slice(0, TABLE_ROWS);
   return withMarks(marks, domain[1] - domain[0], {
-    title: 'Longest WAL sync over time',
-    caption: 'A leader that waits for its disk sends no heartbeat. The latency axis is logarithmic; times are UTC.',
-    description: `The longest sync took over ${formatMs(slowest[0]!.ms)}.`,
+    title: 'Max WAL fsync latency over time',
+    caption: 'A leader sends no heartbeats while it waits for its disk. Log scale; times are in UTC.',
+    description: `The slowest fsync took over ${formatMs(slowest[0]!.ms)}.`,
     legend: linesLegend(labels).map(({ label, colour }) => ({ label, colour, mark: 'dot' })),
     height: 210,
     layers: (width) => {
@@ -35,9 +35,9 @@ export function syncChart({ members, series, startedAt, durationS }: Diagnosis):
       return latencyLines({ labels, values: [...longest.values()], x, points }).slice(-1);
     },
     table: {
-      columns: ['Time', 'Member', 'Longest sync'],
+      columns: ['Time', 'Member', 'Max WAL fsync'],
       rows: slowest.map(({ t, series: member, ms }) => [clockText(startedAt, t), member, formatMs(ms)]),
-      note: 'The slowest samples.',
+      note: 'Showing the slowest samples.',
     },
   });
 }

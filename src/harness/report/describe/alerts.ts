@@ -5,6 +5,6 @@ import type { ResultOf } from '../../results/result.ts';
 import { rulesText } from '../formats/prometheus-rules.ts';
 
 export function describeAlerts({ alerts }: ResultOf<'alerts'>): Blocks {
-  const text = `${countOf(alerts.length, 'alert')} for Prometheus`;
+  const text = countOf(alerts.length, 'Prometheus alerting rule');
   return [detail(answer({ subject: 'Alerts', text })), paste(rulesText(alerts), 'yaml')];
 }

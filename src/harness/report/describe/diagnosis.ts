@@ -2,7 +2,15 @@
 import { isWatched } from '../../judge/diagnosis/case.ts';
 import type { Check, Diagnosis } from '../../results/diagnosis/schema.ts';
 import { OBJECTS } from '../../judge/diagnosis/checks/database.ts';
-import { countOf, formatBytes, formatMs, formatSeconds, formatShare, VERDICTS } from '../../results/run/index.ts';
+import {
+  clauseOf,
+  countOf,
+  formatBytes,
+  formatMs,
+  formatSeconds,
+  formatShare,
+  VERDICTS,
+} from '../../results/run/index.ts';
 import {
   answer,
   type Blocks,
@@ -23,17 +31,27 @@ import { incidentChart } from '../charts/incident.ts';
 import { syncChart } from '../charts/member-syncs.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
-import { joined, runAgain, whatToDo } from './parts.ts';
+import { checkLabel } from '../../wording/diagnosis/checks.ts';
+import { runAgain, whatToDo } from './parts.ts';
+
+/** The first sentence states the cause, and the rest has the measurements. */
+const FIRST_SENTENCE = /^(.+?\.) (.+)$/;
 
 export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }: ReportOptions): Blocks {
   const { verdict, text, steps, evidence } = diagnosis;
-  const head = { subject: 'Diagnosis', verdict, text };
+  const [, headline = text, rest] = FIRST_SENTENCE.exec(text) ?? [];
+  const head = {
+    subject: 'Diagnosis',
+    verdict,
+    text: headline,
+    second: rest === undefined ? undefined : { text: rest },
+  };
   const toDo = whatToDo(steps);
   // A watch without end prints one of these whenever the cause changes.
   if ('at' in diagnosis) {
     return [
       inShort(line(`${diagnosis.at.slice(11, 19)} ${MARKS[verdict].sign} ${text}`)),
-      detail(answer({ ...head, startedAt: diagnosis.at }), toDo, section('Why', list(evidence))),
+      detail(answer({ ...head, startedAt: diagnosis.at }), toDo, section('Evidence', list(evidence))),
     ];
   }
   const { checks, members, partial, startedAt, durationS, sources = [], memberFigures = [] } = diagnosis;
@@ -42,7 +60,8 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
   const about = [...watched, ...sources].join('; ');
   if (summary) {
     const notes = evidence.map((one) => ({ text: one }));
-    return answer({ ...head, partial, about, checks: checkRows(checks), notes, next: steps.slice(0, 1) });
+    const next = steps.slice(0, 1).map((step) => `Next: ${clauseOf(step)}`);
+    return answer({ ...head, partial, about, checks: checkRows(checks), notes, next });
   }
   // People want to see how many objects there are, and not only that they were counted.
   const passed = checks.filter(
@@ -52,7 +71,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
     answer({ ...head, partial, about, checks: checkRows(checks, 0), startedAt }),
     toDo,
     section(
-      'Why',
+      'Evidence',
       chart('incident', () => incidentChart(diagnosis)),
       list(evidence),
       chart('syncs', () => syncChart(diagnosis)),
@@ -63,7 +82,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
       'Checks',
       list(checks.filter((check) => !passed.includes(check)).map(checkItem)),
       passed.length > 0 &&
-        inShort(list([{ mark: 'pass', text: `Fine: ${passed.map(({ name }) => name).join(', ')}` }])),
+        inShort(list([{ mark: 'pass', text: `Passed: ${passed.map(({ name }) => checkLabel(name)).join(', ')}` }])),
       folded(`${countOf(passed.length, 'check')} passed`, list(passed.map(checkItem))),
     ),
     runAgain(diagnosis.command, diagnosis.environment),
@@ -76,22 +95,28 @@ function checkRows(checks: readonly Check[], mostFailed = 3): CheckRow[] {
   const rest = VERDICTS.flatMap((verdict) => {
     const names = checks
       .filter((check) => check.verdict === verdict && !failed.includes(check))
-      .map(({ name }) => name);
-    const limit = verdict === 'pass' ? '' : names.join(', ');
+      .map(({ name }) => checkLabel(name));
     return names.length === 0
       ? []
       : {
           mark: verdict,
           name: countOf(names.length, failed.length > 0 && verdict === 'fail' ? 'more check' : 'check'),
           value: '',
-          limit: joined([MARKS[verdict].word.toLowerCase(), limit], ': '),
+          limit: {
+            pass: 'passed',
+            fail: `failed: ${names.join(', ')}`,
+            inconclusive: `inconclusive: ${names.join(', ')}`,
+          }[verdict],
         };
   });
-  return [...failed.map(({ name, verdict, text }) => ({ mark: verdict, name, value: '', limit: text })), ...rest];
+  return [
+    ...failed.map(({ name, verdict, text }) => ({ mark: verdict, name: checkLabel(name), value: '', limit: text })),
+    ...rest,
+  ];
 }
 
 function checkItem({ name, verdict, text, source }: Check): Item {
-  return { mark: verdict, title: `${name}:`, text, aside: `Source: ${source}` };
+  return { mark: verdict, title: `${checkLabel(name)}:`, text, aside: `Source: ${source}` };
 }
 
 function memberTable({ memberFigures = [] }: Diagnosis): DataTable {
@@ -100,7 +125,7 @@ function memberTable({ memberFigures = [] }: Diagnosis): DataTable {
   const under = (ms: number): string => `under ${formatMs(ms)}`;
   const rows = memberFigures.map((member) => [
     member.name,
-    member.role,
+    member.role === 'no answer' ? 'no response' : member.role,
     member.version ?? '–',
     cell(member.slowestAnswerMs, formatMs),
     member.syncs === 0 ? 'no writes' : cell(member.syncP99UnderMs, under),
@@ -109,7 +134,7 @@ function memberTable({ memberFigures = [] }: Diagnosis): DataTable {
     cell(member.quotaShare, formatShare),
   ]);
   return {
-    columns: ['Member', 'Role', 'etcd', 'Slowest answer', 'WAL sync p99', 'Longest', 'Database', 'Of quota'],
+    columns: ['Member', 'Role', 'Version', 'Max response', 'WAL fsync p99', 'Max fsync', 'DB size', 'Quota used'],
     rows,
   };
 }

@@ -8,7 +8,7 @@ function ruleGroups(all: readonly Alert[]): object {
     expr: `${value} ${comparison} ${limit}${and === undefined ? '' : ` and ${and}`}`,
     for: `${forMinutes}m`,
     labels: { severity },
-    annotations: { summary: text, description: `Next step: ${nextStep}. Source of the limit: ${source}.` },
+    annotations: { summary: text, description: `Next step: ${nextStep}. Threshold source: ${source}.` },
   }));
   return { groups: [{ name: 'etcdmark', rules }] };
 }

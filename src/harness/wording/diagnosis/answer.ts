@@ -1,67 +1,70 @@
-/** Puts the words of the causes together. */
+/** Looks up the text of a cause, for a run or for a diagnosis. */
 import type { Case } from '../../judge/diagnosis/case.ts';
 import type { CauseRuling, Explanation } from '../../judge/diagnosis/cause.ts';
 import type { Answer } from '../../results/diagnosis/schema.ts';
+import { clauseOf } from '../../results/run/index.ts';
 import { worded, type Wording } from '../wording.ts';
 import { DISK } from './disk.ts';
 import { LOAD } from './load.ts';
 import { ABSENCE, DAMAGE, QUOTA, START } from './outages.ts';
-import { atText, changedText, type Parts, present, spanText } from './phrases.ts';
+import { atText, type CauseText, changedText, present, spanText } from './phrases.ts';
 import { CLIENTS, CPU, MEMORY, NETWORK, PAUSES, TIMEOUTS } from './slowness.ts';
 import { WAITS } from './waits.ts';
 import { isNoCause, noCauseWords } from './without-cause.ts';
 
-/** An election is beside the point if the data or the start is at fault. */
+/** Leader changes are irrelevant if the data is damaged or a member cannot start. */
 const WITHOUT_CHANGES = { ...DAMAGE, ...QUOTA, ...START, ...WAITS };
 const SLOWNESS = { ...DISK, ...CPU, ...MEMORY, ...CLIENTS, ...PAUSES, ...NETWORK, ...TIMEOUTS, ...LOAD };
-const CAUSES: Wording<CauseRuling, Parts, Case> = { ...WITHOUT_CHANGES, ...ABSENCE, ...SLOWNESS };
+const CAUSES: Wording<CauseRuling, CauseText, Case> = { ...WITHOUT_CHANGES, ...ABSENCE, ...SLOWNESS };
 
 export interface CauseWords {
-  /** A clause without figures or full stop. */
+  /** The cause as a clause without a full stop, as a run stores it. */
   readonly because: string;
-  /** The sentences with its figures and the leader changes. */
+  /** The measurements and the number of leader changes, in sentences. */
   readonly detail: string | undefined;
-  /** A last sentence, and the one that names the limit. A run may have no use for them. */
-  readonly remark: string | undefined;
   readonly limit: string | undefined;
   readonly evidence: string[];
   readonly steps: string[];
-  /** All of a diagnosis's answer. If `isClause`, it continues a sentence such as "Not the disk: ". */
+  /** The whole answer of a diagnosis. */
   readonly text: string;
-  readonly isClause: boolean;
 }
 
 export function causeWords(found: CauseRuling, context: Case): CauseWords {
-  const parts = worded(CAUSES, found, context);
-  const { because, extent = '', opening, limit } = parts;
-  const changes = parts.omitsChanges === true || found.id in WITHOUT_CHANGES ? '' : changedText(context);
-  const detail = parts.detail && `${parts.detail}${changes}.`;
-  const clause = opening === 'capital' ? because.charAt(0).toUpperCase() + because.slice(1) : because;
-  const first = `${opening === 'inconclusive' ? 'Inconclusive: ' : ''}${clause}${extent}${detail ? '' : changes}.`;
-  const text = present([first, detail, parts.remark]).join(' ');
-  const [evidence, steps] = [present(parts.evidence), present(parts.steps)];
+  const words = worded(CAUSES, found, context);
+  const { summary, because = toClause(summary, context), detail, remark, limit } = words;
+  const changes = words.omitsChanges !== true && !(found.id in WITHOUT_CHANGES) && changedText(context);
+  const headline = found.cause === 'unknown' ? `Inconclusive: ${because}.` : summary;
   return {
     because,
-    detail,
-    remark: parts.remark || undefined,
+    detail: detail && present([detail, changes]).join(' '),
     limit,
-    evidence,
-    steps,
-    text,
-    isClause: opening === undefined,
+    evidence: present(words.evidence),
+    steps: present(words.steps),
+    text: present([headline, detail, remark, changes]).join(' '),
   };
 }
 
-export function explain(found: Explanation, whole: Case): Answer & { readonly isClause: boolean } {
-  // Without a run, no rule blames a load generator or etcd itself.
+function toClause(sentence: string, { members }: Case): string {
+  const startsWithName = members.some(({ info }) => sentence.startsWith(info.name));
+  return (startsWithName ? sentence : clauseOf(sentence)).replace(/\.$/, '');
+}
+
+/** `disksPassed` says that the metrics rule out the disk of every member. */
+export function explain(found: Explanation, whole: Case, disksPassed = false): Answer {
+  // Only a run can blame a load generator or etcd itself.
   const [{ member, episode }, cause] = [found, found.cause as Answer['cause']];
-  const { text, limit, evidence, steps, isClause } = isNoCause(found)
-    ? { ...noCauseWords(found, episode ?? whole), limit: undefined, isClause: false }
+  const { text, limit, evidence, steps } = isNoCause(found)
+    ? { ...noCauseWords(found, episode ?? whole), limit: undefined }
     : causeWords(found, episode ?? whole);
-  const when = episode === undefined ? '' : ` That was ${episodeText(episode)}.`;
-  return { cause, member, text: text + when, evidence: present([limit, ...evidence]), steps, isClause };
+  const sentences = present([
+    text,
+    episode && episodeText(episode),
+    disksPassed && found.id in SLOWNESS && cause !== 'unknown' && 'The disk is not the cause.',
+  ]);
+  return { cause, member, text: sentences.join(' '), evidence: present([limit, ...evidence]), steps };
 }
 
 function episodeText({ timeline, fromS }: NonNullable<Explanation['episode']>): string {
-  return timeline.isUndated ? 'between the files' : `in the ${spanText(timeline)}${atText(timeline, fromS, 'from')}`;
+  if (timeline.isUndated) return 'This happened between the saved scrapes.';
+  return `This happened in the ${spanText(timeline)}${atText(timeline, fromS, 'from')}.`;
 }

@@ -1,4 +1,4 @@
-/** The words for the checks of a cluster. */
+/** The text of the cluster health checks. */
 import type { Case } from '../../judge/diagnosis/case.ts';
 import type { CheckRuling } from '../../judge/diagnosis/checks.ts';
 import type { Check } from '../../results/diagnosis/schema.ts';
@@ -8,119 +8,150 @@ import { sum } from '../../results/stats/index.ts';
 import { checkText } from '../disk-checks.ts';
 import { worded, type Wording } from '../wording.ts';
 import { COMMIT_STEP, diskText } from './disk.ts';
-import { namesText, spanText } from './phrases.ts';
+import { namesText, present, spanText } from './phrases.ts';
 
 const SHOWN_KINDS = 5;
+
+/** Display names. The ids stay as they are, because they are stored in results. */
+const LABELS: Readonly<Record<CheckRuling['id'], string>> = {
+  'odd number of members': 'Cluster size',
+  'one version': 'etcd version',
+  'followers keep up': 'Follower lag',
+  'stable leader': 'Leader changes',
+  'election timeout': 'Election timeout',
+  'quick disk': 'Disk latency',
+  'room in the database': 'Quota usage',
+  'equal quotas': 'Quota settings',
+  growth: 'Database growth',
+  fragmentation: 'Fragmentation',
+  compaction: 'Compaction',
+  certificates: 'Certificates',
+  'encrypted connections': 'Client TLS',
+  'closed client port': 'Client access',
+  clocks: 'Clock skew',
+  'encryption at rest': 'Encryption at rest',
+  objects: 'Objects',
+  'no swap': 'Swap',
+  'huge pages': 'Huge pages',
+  'I/O scheduler': 'I/O scheduler',
+};
+
+/** A result from another release can have a check that is unknown here. */
+export function checkLabel(name: string): string {
+  return Object.hasOwn(LABELS, name) ? LABELS[name as CheckRuling['id']] : name;
+}
 
 const FOUND: Wording<CheckRuling, string, Case> = {
   'odd number of members': ({ voting, tolerated }) =>
     voting === 1
-      ? 'One member: if it fails, the cluster is down'
-      : `${voting} members tolerate the loss of ${tolerated || 'none'}`,
-  'one version': ({ known }) => `${known.length === 1 ? 'All members' : 'Members'} run etcd ${known.join(' and ')}`,
+      ? 'A single member has no fault tolerance.'
+      : `${voting} members tolerate ${countOf(tolerated, 'failure')}.`,
+  'one version': ({ known }) =>
+    known.length === 1 ? `All members run etcd ${known[0]}.` : `Members run different versions: ${known.join(', ')}.`,
   'followers keep up': ({ verdict, member, measured }) =>
     verdict === 'pass'
-      ? `The members are at most ${formatCount(measured)} entries apart`
-      : `${member} is ${formatCount(measured)} entries behind`,
+      ? `Members are at most ${formatCount(measured)} entries apart.`
+      : `${member} is ${formatCount(measured)} entries behind.`,
   'stable leader': ({ verdict, count, upS }, { timeline }) => {
     const changes = countOf(count, 'leader change');
     if (upS !== undefined) {
-      const since = `${changes} since the members started${upS > 0 ? ` ${agoText(upS)}` : ''}`;
-      return verdict === 'inconclusive' ? `Not known for the last hour: ${since}` : since;
+      const since = `${changes} since the members started${upS > 0 ? ` ${agoText(upS)}` : ''}.`;
+      return verdict === 'inconclusive' ? `${since} The hourly rate is unknown.` : since;
     }
-    if (count > 0) return `${changes} in ${spanText(timeline)}`;
-    return verdict === 'pass' ? 'The leader did not change' : `Not known in ${spanText(timeline)}`;
+    if (count > 0) return `${changes} in ${spanText(timeline)}.`;
+    return verdict === 'pass' ? 'The leader did not change.' : 'There is not enough data to determine the hourly rate.';
   },
-  'election timeout': ({ member, measured }) => `The election timeout of ${member} is ${formatMs(measured)}`,
+  'election timeout': ({ member, measured }) => `The election timeout on ${member} is ${formatMs(measured)}.`,
   'quick disk': ({ worst, commitWarning, unread = [] }, context) => {
-    if (worst === undefined) return `Not known: no WAL syncs of ${namesText(unread)} were counted`;
-    const commits = commitWarning ? `. ${checkText(commitWarning)}. ${COMMIT_STEP}` : '';
-    return `${worst.member.info.name} has the slowest disk. ${diskText(worst, context)}${commits}`;
+    if (worst === undefined) return `No WAL fsync metrics are available for ${namesText(unread)}.`;
+    const slowest = `${worst.member.info.name} has the slowest disk. ${diskText(worst, context)}`;
+    return commitWarning ? `${slowest} ${checkText(commitWarning)}. ${COMMIT_STEP}` : slowest;
   },
   'room in the database': ({ fileBytes, quotaBytes, measured }) =>
-    `${formatBytes(fileBytes)} of ${formatBytes(quotaBytes)} (${formatShare(measured)})`,
+    `The database uses ${formatBytes(fileBytes)} of its ${formatBytes(quotaBytes)} quota (${formatShare(measured)}).`,
   'equal quotas': ({ members, smallestBytes, largestBytes }) =>
-    `The quota of ${namesText(members)} is ${formatBytes(smallestBytes)}, and that of others ${formatBytes(largestBytes)}`,
+    `The quota is ${formatBytes(smallestBytes)} on ${namesText(members)}, but ${formatBytes(largestBytes)} on other members.`,
   growth: ({ leftS }) =>
     leftS === Infinity
-      ? 'The database does not grow'
-      : `At this rate the database is full in ${formatSeconds(Math.round(leftS))}`,
-  fragmentation: ({ member, measured }) => `${formatShare(measured)} of the file of ${member} is in use`,
+      ? 'The database is not growing.'
+      : `At the current rate, the database fills up in ${formatSeconds(Math.round(leftS))}.`,
+  fragmentation: ({ member, measured }) => `${formatShare(measured)} of the database file on ${member} is in use.`,
   compaction: ({ wasCompacted, measured }) =>
-    `The history was ${wasCompacted ? 'compacted' : 'not compacted since the members started'} ${agoText(measured)}`,
+    wasCompacted
+      ? `The last compaction was ${agoText(measured)}.`
+      : `No compaction has run since the members started ${agoText(measured)}.`,
   certificates: ({ member, days, hasExpired }) =>
-    `The certificate of ${member} ${hasExpired ? 'has expired' : `expires in ${countOf(Math.floor(days), 'day')}`}`,
+    hasExpired
+      ? `The certificate of ${member} has expired.`
+      : `The certificate of ${member} expires in ${countOf(Math.floor(days), 'day')}.`,
   'encrypted connections': ({ exposed, isLimited }) => {
-    if (exposed.length > 0) return `${subjectText(exposed, 'send')} everything unencrypted over the network`;
-    return isLimited ? 'Plain HTTP, but only on this machine' : 'All members use TLS';
+    if (exposed.length > 0) return `Client traffic to ${namesText(exposed)} crosses the network unencrypted.`;
+    return isLimited ? 'Plain HTTP is used, but only on localhost.' : 'All members use TLS.';
   },
   'closed client port': ({ exposed, isLimited }) => {
-    if (exposed.length > 0) return `${subjectText(exposed, 'answer')} everybody who reaches the port`;
+    if (exposed.length > 0) return `Anyone who can reach ${namesText(exposed)} can connect without a certificate.`;
     return isLimited
-      ? 'Every user of this machine can connect without a certificate'
-      : 'No member answers others without a certificate';
+      ? 'Any user on this host can connect without a certificate.'
+      : 'All members require a client certificate.';
   },
   clocks: ({ verdict, member, behind, measured }) => {
-    if (verdict === 'pass') return 'The clocks of the members agree';
-    if (behind === undefined) return `${member} logged that another clock is ${formatMs(measured)} off: check NTP`;
-    return `The clock of ${member} is ${formatNumber(measured / 1_000)} s ahead of ${behind}: set up NTP`;
+    if (verdict === 'pass') return "The members' clocks are in sync.";
+    if (behind === undefined)
+      return `${member} logged a clock drift of ${formatMs(measured)} against a peer. Check NTP.`;
+    return `The clock on ${member} is ${formatNumber(measured / 1_000)} s ahead of ${behind}. Set up NTP.`;
   },
-  'encryption at rest': ({ verdict }) => `Secrets are ${verdict === 'pass' ? 'encrypted' : 'stored as plain text'}`,
+  'encryption at rest': ({ verdict }) =>
+    verdict === 'pass' ? 'Secrets are encrypted.' : 'Secrets are stored in plain text.',
   objects: ({ kinds }) => {
     const largest = kinds.slice(0, SHOWN_KINDS).map(({ name, count, meanBytes }) => {
-      const size = meanBytes === undefined ? '' : ` of about ${formatBytes(meanBytes)}`;
+      const size = meanBytes === undefined ? '' : ` (about ${formatBytes(meanBytes)} each)`;
       return `${formatCount(count)} ${name}${size}`;
     });
-    return `${countOf(sum(kinds.map(({ count }) => count)), 'object')}: ${largest.join(', ')}`;
+    return `${countOf(sum(kinds.map(({ count }) => count)), 'object')}, including ${largest.join(', ')}.`;
   },
   'no swap': ({ verdict, measured }) =>
-    verdict === 'pass' ? 'Swap is off' : `${formatBytes(measured)} of swap are on`,
-  'huge pages': ({ mode }) => `Transparent huge pages: ${mode}`,
-  'I/O scheduler': ({ disks }) => disks.map(({ disk, scheduler }) => `${disk} uses ${scheduler}`).join(', '),
+    verdict === 'pass' ? 'Swap is off.' : `Swap is on (${formatBytes(measured)}).`,
+  'huge pages': ({ mode }) => `Transparent huge pages are set to "${mode}".`,
+  'I/O scheduler': ({ disks }) => `${disks.map(({ disk, scheduler }) => `${disk} uses ${scheduler}`).join(', ')}.`,
 };
 
-/** Continues the text of a check that failed. */
+/** The sentences that follow a failed check. */
 const ADVICE: Partial<Wording<CheckRuling, string>> = {
-  'odd number of members': ({ voting }) => `, as ${voting - 1} would. One more or one less is better`,
+  'odd number of members': () => 'An even number adds no fault tolerance, so add or remove one member.',
   'election timeout': ({ needed, stallMs }) =>
     stallMs === undefined
-      ? `: short delays change the leader. etcd's default is ${formatMs(needed)}`
-      : `: a sync of up to ${formatMs(stallMs)} needs ${formatMs(needed)}`,
-  'equal quotas': () => ': the smallest one stops the whole cluster, so give all members the largest',
-  fragmentation: () => ': etcdmark runbook defragment',
-  certificates: () => ': etcdmark runbook renew-certificates',
-  'closed client port': () => ': set --client-cert-auth, or close it with a firewall',
-  'encryption at rest': () => ': set --encryption-provider-config of kube-apiserver',
-  'no swap': () => ': a swapped etcd pauses',
-  'huge pages': () => '. Set madvise, or memory grows and pauses appear',
-  'I/O scheduler': () => ': none or mq-deadline syncs faster on this kind of disk',
+      ? `Brief delays can trigger a leader election. etcd's default is ${formatMs(needed)}.`
+      : `Surviving an fsync of up to ${formatMs(stallMs)} requires ${formatMs(needed)}.`,
+  'equal quotas': () => 'The smallest quota limits the whole cluster, so set the largest on all members.',
+  fragmentation: () => 'To reclaim the rest: etcdmark runbook defragment',
+  certificates: () => 'To renew it: etcdmark runbook renew-certificates',
+  'closed client port': () => 'Set --client-cert-auth, or restrict the client port with a firewall.',
+  'encryption at rest': () => 'Set --encryption-provider-config on kube-apiserver.',
+  'no swap': () => 'Swapping can stall etcd.',
+  'huge pages': () => 'Use "madvise" to avoid memory growth and pauses.',
+  'I/O scheduler': () => 'On SSDs, "none" or "mq-deadline" gives lower fsync latency.',
 };
 
-/** What a check needs of each member. */
+/** What each check must read from every member. */
 const NEEDS: Partial<Record<CheckRuling['id'], string>> = {
   'one version': 'version',
-  'followers keep up': 'progress',
-  'room in the database': 'size',
+  'followers keep up': 'applied index',
+  'room in the database': 'database size',
   certificates: 'certificate',
-  'closed client port': 'answer',
+  'closed client port': 'client authentication setting',
   clocks: 'clock',
 };
 
 export function wordCheck(found: CheckRuling, context: Case): Check {
   const { id, verdict, source, isLimited, unread } = found;
-  const advice =
-    verdict === 'fail' && id in ADVICE ? worded(ADVICE as Wording<CheckRuling, string>, found, undefined) : '';
+  const advice = verdict === 'fail' && id in ADVICE && worded(ADVICE as Wording<CheckRuling, string>, found, undefined);
   const isUnread = unread !== undefined && id in NEEDS;
   const text = isUnread
-    ? `Not known: no ${NEEDS[id]} of ${namesText(unread)} was read`
-    : worded(FOUND, found, context) + advice;
+    ? `Could not read the ${NEEDS[id]} of ${namesText(unread)}.`
+    : present([worded(FOUND, found, context), advice]).join(' ');
   return { name: id, verdict, text, source, ...(isLimited === true && { isLimited }) };
 }
 
 function agoText(seconds: number): string {
   return `${formatSeconds(Math.round(seconds))} ago`;
-}
-
-function subjectText(members: readonly string[], verb: string): string {
-  return `${members.join(', ')} ${verb}${members.length === 1 ? 's' : ''}`;
 }

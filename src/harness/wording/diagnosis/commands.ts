@@ -1,4 +1,4 @@
-/** What to type on the cluster of a diagnosis. Talos has neither a shell nor SSH. Source: its reference of talosctl. */
+/** Commands for the next steps. Talos has neither a shell nor SSH, so it has its own. Source: the talosctl reference. */
 import { type OptionChanges, withOptions } from '../../../common/base/shell.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import { TALOS_SUPPORT } from '../../results/diagnosis/talos.ts';
@@ -6,13 +6,12 @@ import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
 type Members = { readonly members: readonly Partial<MemberInfo>[] };
 
-const SUPPORT = `${TALOS_SUPPORT}, and then etcdmark diagnose --offline --log support.zip`;
-
 const TEXTS = {
   kernelLog: { usual: 'journalctl -k', talos: 'talosctl dmesg' },
   whoStopped: {
-    usual: 'kubectl describe pod, the journal of its unit, or the kernel log for a lack of memory',
-    talos: 'talosctl service etcd, or talosctl dmesg for a lack of memory',
+    usual:
+      'Find out what stopped the member: check kubectl describe pod, the systemd journal, and the kernel log for OOM kills.',
+    talos: 'Find out what stopped the member: check talosctl service etcd, and talosctl dmesg for OOM kills.',
   },
   listeners: { usual: 'ss -ltnp', talos: 'talosctl netstat --listening --programs' },
   addresses: { usual: 'ip address', talos: 'talosctl get addresses' },
@@ -22,12 +21,13 @@ const TEXTS = {
   status: { usual: 'etcdmark diagnose', talos: 'talosctl etcd status' },
   roundTrips: { usual: 'etcdmark probe --peer OTHER-MEMBER:2379', talos: 'etcdmark fleet probe --kubernetes' },
   watch: {
-    usual: 'let it watch until it returns: etcdmark diagnose --watch',
-    talos: `save the logs right after it returns: ${SUPPORT}`,
+    usual: 'If the problem is intermittent, keep watching until it recurs: etcdmark diagnose --watch',
+    talos: `If the problem is intermittent, save the logs right after it recurs with ${TALOS_SUPPORT}. Then run: etcdmark diagnose --offline --log support.zip`,
   },
   watchThere: {
-    usual: "Watch on a member's machine until it returns, which shows CPU and disk use: etcdmark diagnose --watch",
-    talos: 'When it returns, look at the CPU and disk use of the node: talosctl dashboard',
+    usual:
+      "To capture CPU and disk usage when the problem recurs, run this on a member's host: etcdmark diagnose --watch",
+    talos: "When the problem recurs, check the node's CPU and disk usage: talosctl dashboard",
   },
 } as const;
 
@@ -39,7 +39,7 @@ export function localText(id: keyof typeof TEXTS, cluster: Members): string {
   return TEXTS[id][isTalos(cluster) ? 'talos' : 'usual'];
 }
 
-/** On another machine, `runbook` cannot see the distribution by itself. */
+/** Names the distribution, because `runbook` cannot detect it from another host. */
 export function runbookText(name: string, { distribution }: Partial<MemberInfo>, options: OptionChanges = {}): string {
   return withOptions(`etcdmark runbook ${name}`, { ...options, '--distribution': distribution ?? false });
 }

@@ -1,73 +1,79 @@
-/** The words for the disk of a member. */
+/** The text of the causes that concern a member's disk. */
 import { shellWord } from '../../../common/base/shell.ts';
 import type { Case } from '../../judge/diagnosis/case.ts';
 import type { DiskCause, Neighbour } from '../../judge/diagnosis/causes/disk.ts';
 import type { DiskFinding, MemberDisk } from '../../judge/diagnosis/member-disk.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 import { countOver, longestMs, quantileOverMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import { capitalized, countOf, formatBytes, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { countOf, formatBytes, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
 import { checkRow, checkText, remedyText, shortageWords } from '../disk-checks.ts';
 import { worded, type Wording } from '../wording.ts';
-import { atText, beforeChangesText, changedText, type Parts, syncTexts, timesText } from './phrases.ts';
+import { atText, beforeChangesText, type CauseText, changedText, syncTexts, timesText, toSentence } from './phrases.ts';
 
-export const COMMIT_STEP = remedyText('faster-commits').slice(0, -1);
+export const COMMIT_STEP = remedyText('faster-commits');
 
-const NOUNS = { syncs: 'WAL sync', commits: 'database commit' };
+const METRICS = { syncs: 'WAL fsync', commits: 'Backend commit' };
+const NOUNS = { syncs: 'WAL fsync', commits: 'backend commit' };
 
-const FINDINGS: Wording<DiskFinding, string> = {
-  'slow-mean': ({ figure, times, needed }) =>
-    `Its ${NOUNS[figure]}s take ${formatMs((1_000 * times.sumS) / times.count)} on average (the limit is ${formatMs(needed)})`,
-  'slow-p99': ({ figure, times, needed }) => {
+/** The context is the member's name. */
+const FINDINGS: Wording<DiskFinding, string, string> = {
+  'slow-mean': ({ figure, times, needed }, name) =>
+    `Mean ${NOUNS[figure]} latency on ${name} is ${formatMs((1_000 * times.sumS) / times.count)} (p99 limit ${formatMs(needed)}).`,
+  'slow-p99': ({ figure, times, needed }, name) => {
     const overMs = quantileOverMs(times, 0.99);
-    const longest = longestMs(times) === overMs ? '' : `, the longest over ${formatMs(longestMs(times))}`;
-    return `1% of its ${NOUNS[figure]}s take over ${formatMs(overMs)}${longest} (the limit is ${formatMs(needed)})`;
+    const p99 = `${METRICS[figure]} p99 on ${name} is over ${formatMs(overMs)} (limit ${formatMs(needed)}).`;
+    return longestMs(times) === overMs ? p99 : `${p99} The slowest took over ${formatMs(longestMs(times))}.`;
   },
-  'quick-p99': ({ figure, times }) =>
-    `99% of its ${NOUNS[figure]}s take under ${formatMs(quantileUnderMs(times, 0.99)!)}`,
-  'few-slow': ({ figure, times, needed }) => {
+  'quick-p99': ({ figure, times }, name) =>
+    `${METRICS[figure]} p99 on ${name} is under ${formatMs(quantileUnderMs(times, 0.99)!)}.`,
+  'few-slow': ({ figure, times, needed }, name) => {
     const fromMs = Math.min(quantileOverMs(times, 0.99), needed);
-    return `Only ${formatCount(countOver(times, fromMs))} of its ${countOf(times.count, NOUNS[figure])} took over ${formatMs(fromMs)}, which can be chance`;
+    return `Only ${formatCount(countOver(times, fromMs))} of ${countOf(times.count, NOUNS[figure])} on ${name} took over ${formatMs(fromMs)}, which could be due to chance.`;
   },
-  'same-bucket': ({ figure, times, needed }) => {
+  'same-bucket': ({ figure, times, needed }, name) => {
     const [over, underMs] = [formatMs(quantileOverMs(times, 0.99)), quantileUnderMs(times, 0.99)];
     const range = underMs === undefined ? `over ${over}` : `${over} to ${formatMs(underMs)}`;
-    return `The p99 of its ${NOUNS[figure]}s and the limit of ${formatMs(needed)} are both in etcd’s bucket of ${range}`;
+    return `${METRICS[figure]} p99 on ${name} is in the same histogram bucket (${range}) as the ${formatMs(needed)} limit.`;
   },
-  'long-call': ({ check: { measured = 0, needed = 0 } }) =>
-    `A WAL sync or a commit took over ${formatMs(measured)}, and ${formatMs(needed)} can cost the leader`,
-  'write-wait': ({ check }) =>
-    `Writes wait over ${formatMs(check.needed!)} for it ${checkRow(check).value} (the limit is 1%)`,
-  'other-check': ({ check }) => checkText(check),
-  'logged-syncs': ({ count, measured }) =>
-    `${countOf(count, 'WAL sync')} took over a second${measured === undefined ? '' : `, the longest ${formatMs(measured)}`}`,
+  'long-call': ({ check: { measured = 0, needed = 0 } }, name) =>
+    `A WAL fsync or backend commit on ${name} took over ${formatMs(measured)}. A stall of ${formatMs(needed)} can trigger a leader election.`,
+  'write-wait': ({ check }, name) =>
+    `Writes on ${name} waited over ${formatMs(check.needed!)} for the disk ${checkRow(check).value} (limit 1%).`,
+  'other-check': ({ check }) => `${checkText(check)}.`,
+  'logged-syncs': ({ count, measured }, name) =>
+    measured === undefined
+      ? `${countOf(count, 'WAL fsync')} on ${name} took over 1 s.`
+      : `${countOf(count, 'WAL fsync')} on ${name} took over 1 s (max ${formatMs(measured)}).`,
 };
 
-/** A sentence about "it", without a full stop. */
-export function diskText({ finding }: MemberDisk, { timeline }: Case): string {
+/** The measurement that decided a disk's verdict, and the time window if it covers only one. */
+export function diskText({ finding, member }: MemberDisk, { timeline }: Case): string {
   const { fromS, toS = Infinity } = finding;
-  const period =
-    fromS === undefined ? '' : ` in its worst ${formatSeconds(toS - fromS)}${atText(timeline, fromS, 'from')}`;
-  return worded(FINDINGS, finding, undefined) + period;
+  const measurement = worded(FINDINGS, finding, member.info.name);
+  if (fromS === undefined) return measurement;
+  return `${measurement} That is the worst ${formatSeconds(toS - fromS)} window${atText(timeline, fromS, 'from')}.`;
 }
 
-export const DISK: Wording<DiskCause, Parts, Case> = {
+export const DISK: Wording<DiskCause, CauseText, Case> = {
   'slow-disk': ({ member, disk, others, neighbour, isPast, changesAfterStalls, doubt, stopgapMs }, context) => {
-    const stall = `a WAL sync on ${member} took over ${formatMs(context.limits.heartbeatDefault.value)}`;
+    const stall = `a WAL fsync of over ${formatMs(context.limits.heartbeatDefault.value)} on ${member}`;
     const detail = diskText(disk, context);
     const evidence = [
       neighbour && sharingText(neighbour),
       ...syncTexts(context, member),
-      ...others.map((one) => `The disk of ${one.member.info.name} is too slow as well. ${diskText(one, context)}.`),
+      ...others.map((one) => `The disk on ${one.member.info.name} is also too slow. ${diskText(one, context)}`),
       beforeChangesText(context, changesAfterStalls, stall),
     ];
     const steps = neighbour ? [moveStep(neighbour)] : probeSteps(disk.member.info);
     if (doubt !== undefined) {
-      const because = { consequence: `the syncs of ${member} were slow, which can be a consequence` }[doubt];
-      return { because, detail, omitsChanges: true, evidence, steps };
+      const summary = `Slow fsyncs on ${member} may be a side effect.`;
+      return { summary, because: `fsyncs on ${member} were slow`, detail, omitsChanges: true, evidence, steps };
     }
     const { length } = context.members;
     return {
-      because: `the disk of ${member} ${neighbour ? 'is slow, and others use it too' : `${isPast ? 'was' : 'is'} too slow`}`,
+      summary: neighbour
+        ? `The disk on ${member} is slow, and other processes are using it.`
+        : `The disk on ${member} ${isPast ? 'was' : 'is'} too slow.`,
       detail: neighbour ? `${writerText(neighbour)} ${detail}` : detail,
       remark: length > 1 && others.length === length - 1 && `All ${length} members are affected.`,
       evidence,
@@ -75,87 +81,94 @@ export const DISK: Wording<DiskCause, Parts, Case> = {
     };
   },
   'disk-or-cpu': ({ disk: { member, check } }) => ({
-    because: `either the disk of ${member.info.name} is slow, or it gets too little CPU time`,
+    summary: `${member.info.name} either has a slow disk or is starved of CPU.`,
     evidence: [
       `${checkText(check!)}.`,
-      'Most of its syncs are quick, and its metrics, which need no disk, were late too.',
+      'Most fsyncs were fast, and /metrics, which needs no disk I/O, also responded slowly.',
     ],
-    steps: [
-      `Look at the CPU limit of ${member.info.name}. Or run this on its machine, where etcdmark sees waits for a CPU`,
-    ],
+    steps: [`Check the CPU limit of ${member.info.name}, or rerun on its host, where etcdmark can measure CPU waits.`],
   }),
   'long-syncs': ({ member, measured }, { timeline }) => {
     const info = timeline.members.find(({ name }) => name === member);
+    const evidence = ['This latency does not fail any disk check.'];
+    if (info === undefined) {
+      return {
+        summary: 'Writes waited too long for the disk.',
+        detail: `While requests were slow, a write spent up to ${formatMs(measured)} on WAL fsyncs.`,
+        evidence,
+        steps: ['To meet this SLO, use a faster, dedicated disk.'],
+      };
+    }
     return {
-      because: `writes waited too long for the disk${info ? ` of ${member}` : ''}`,
-      detail: info
-        ? `A WAL sync took over ${formatMs(measured)}`
-        : `In the slow seconds, the WAL syncs of one write took up to ${formatMs(measured)}`,
-      evidence: ['That fails no check of the disk.'],
-      steps: info ? probeSteps(info) : ['For this limit, use a faster disk that nothing else uses'],
+      summary: `Writes waited too long for the disk on ${member}.`,
+      detail: `A WAL fsync took over ${formatMs(measured)}.`,
+      evidence,
+      steps: probeSteps(info),
     };
   },
   'doubtful-disk': ({ disk, earlierChanges, shortage }, context) => {
     const { info, syncs } = disk.member;
     const long = disk.finding.id === 'long-call' ? countOver(syncs, longestMs(syncs)) : 0;
-    const shared = {
-      opening: 'inconclusive',
-      extent: earlierChanges
-        ? `, and the leader changed ${timesText(earlierChanges)} since the members started`
-        : changedText(context),
-      omitsChanges: true,
-    } as const;
+    const remark = earlierChanges
+      ? `The leader has changed ${timesText(earlierChanges)} since the members started.`
+      : changedText(context);
     const syncEvidence = [
-      long > 1 && `${formatCount(long)} of its WAL syncs took over ${formatMs(longestMs(syncs))}.`,
+      long > 1 && `${formatCount(long)} WAL fsyncs on ${info.name} took over ${formatMs(longestMs(syncs))}.`,
       ...syncTexts(context, info.name),
     ];
-    const timeSyncs = `Time each sync on ${info.name}: ${probeText(info)}`;
+    const measureStep = `Measure fsync latency directly on ${info.name}: ${probeText(info)}`;
     if (shortage === undefined) {
       return {
-        ...shared,
-        because: `the disk of ${info.name} may be too slow`,
+        summary: `The disk on ${info.name} may be too slow.`,
         detail: diskText(disk, context),
+        remark,
+        omitsChanges: true,
         evidence: syncEvidence,
-        steps: [`Metrics cannot decide this. ${timeSyncs}`],
+        steps: [`etcd's metrics are not precise enough to tell. ${measureStep}`],
       };
     }
     const { detail, next } = shortageWords(shortage);
     return {
-      ...shared,
-      because: `${info.name} was short of CPU, so its disk cannot be judged`,
-      detail: capitalized(detail),
-      evidence: ['Sync times include waits for a CPU.', `${diskText(disk, context)}.`, ...syncEvidence],
-      steps: [next.slice(0, -1), timeSyncs],
+      summary: `${info.name} was starved of CPU, so its disk cannot be evaluated.`,
+      detail: toSentence(detail, info.name),
+      remark,
+      omitsChanges: true,
+      evidence: [
+        'Measured fsync latency includes time spent waiting for CPU.',
+        diskText(disk, context),
+        ...syncEvidence,
+      ],
+      steps: [next, measureStep],
     };
   },
 };
 
 function stopgapStep(electionMs: number): string {
-  return `Until the disk is fixed, raise --election-timeout to at least ${electionMs} on all members, in whole heartbeats. That keeps the leader, but delays every failover`;
+  return `Until the disk is fixed, raise --election-timeout to at least ${electionMs} on all members, as a multiple of the heartbeat interval. This avoids leader elections, but makes every failover slower.`;
 }
 
 function sharingText({ disks, bytesPerS, ownBytesPerS }: Neighbour): string {
-  return `${disks.join(', ')} moved ${formatBytes(bytesPerS)} a second; etcd wrote ${formatBytes(ownBytesPerS)} of it.`;
+  return `Total I/O on ${disks.join(', ')} was ${formatBytes(bytesPerS)}/s, of which etcd wrote ${formatBytes(ownBytesPerS)}/s.`;
 }
 
 function writerText({ writer, bytesPerS, ownBytesPerS }: Neighbour): string {
-  const who = writer ? `${writer.command} (process ${writer.pid}) writes` : 'They move';
-  return `${who} ${formatBytes(writer?.bytesPerS ?? bytesPerS - ownBytesPerS)} a second.`;
+  return writer
+    ? `${writer.command} (PID ${writer.pid}) is writing ${formatBytes(writer.bytesPerS)}/s.`
+    : `Other processes are reading and writing ${formatBytes(bytesPerS - ownBytesPerS)}/s.`;
 }
 
 function moveStep({ writer, disks }: Neighbour): string {
-  const what = writer ? `the data of ${writer.command} to another disk` : `other data away from ${disks.join(', ')}`;
-  return `Move ${what}, or give etcd a disk of its own`;
+  return writer
+    ? `Move ${writer.command}'s data to another disk, or give etcd a dedicated disk.`
+    : `Move other data off ${disks.join(', ')}, or give etcd a dedicated disk.`;
 }
 
 function probeSteps(info: MemberInfo): string[] {
-  if (info.distribution === 'talos') return [`Measure the disk of ${info.name} alone: ${probeText(info)}`];
+  const benchmark = `Benchmark the disk on ${info.name}: ${probeText(info)}`;
+  if (info.distribution === 'talos') return [benchmark];
   if (info.local?.dataDirectory !== undefined)
-    return [`Measure the disk alone: ${probeText(info)}`, 'Compare it with other disks: etcdmark disks'];
-  return [
-    `Measure the disk alone, on ${info.name}: ${probeText(info)}`,
-    `Run etcdmark diagnose on the machine of ${info.name} too: only there it can see who else uses the disk`,
-  ];
+    return [benchmark, 'Compare the result with other disks: etcdmark disks'];
+  return [benchmark, `To see which other processes use the disk, run etcdmark diagnose on the host of ${info.name}.`];
 }
 
 function probeText(info: MemberInfo): string {

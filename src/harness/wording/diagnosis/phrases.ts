@@ -1,60 +1,66 @@
-/** Words that the answers share. */
+/** Sentences and formats that several causes share. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import type { Case, Observed } from '../../judge/diagnosis/case.ts';
 import type { SlowCalls } from '../../judge/diagnosis/slow-calls.ts';
 import type { MemberEvent } from '../../results/diagnosis/events.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 import { longestMs, quantileOverMs, quantileUnderMs } from '../../results/run/buckets.ts';
-import { countOf, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
+import { capitalized, countOf, formatCount, formatMs, formatSeconds } from '../../results/run/index.ts';
 
-/** One cause in parts, none with a full stop unless it says so. */
-export interface Parts {
-  /** A clause without figures: `m1 stood still`. */
-  readonly because: string;
-  /** Continues it with figures: ` for 2 s`. */
-  readonly extent?: string;
-  readonly detail?: string;
-  /** By default, the text goes on to tell how often the leader changed. */
+type OptionalText = string | false | undefined;
+
+/** The text of one cause. Every field but `because` holds whole sentences. A step that ends in a command has no full stop. */
+export interface CauseText {
+  /** One sentence that states the cause. */
+  readonly summary: string;
+  /** The cause without figures, for a run's "because …". Defaults to `summary`. */
+  readonly because?: string;
+  /** The measurements behind the summary. */
+  readonly detail?: string | undefined;
+  /** Context that only a diagnosis prints. */
+  readonly remark?: OptionalText;
+  /** Set if leader changes are irrelevant to this cause, or its text already counts them. */
   readonly omitsChanges?: boolean;
-  /** A last sentence, with its full stop. */
-  readonly remark?: string | false;
-  /** How the text begins. By default it continues a sentence such as "Not the disk: ". */
-  readonly opening?: 'capital' | 'name' | 'inconclusive' | undefined;
-  /** Sentences. `limit` is apart, because a run has a limit of its own. */
+  /** The limit that was exceeded. A run omits it, because it has its own SLOs. */
   readonly limit?: string;
-  readonly evidence?: readonly (string | false | undefined)[];
-  readonly steps: readonly (string | false | undefined)[];
+  readonly evidence?: readonly OptionalText[];
+  readonly steps: readonly OptionalText[];
 }
 
-export function present(texts: readonly (string | false | undefined)[] = []): string[] {
+export function present(texts: readonly OptionalText[] = []): string[] {
   return texts.flatMap((text) => text || []);
+}
+
+/** Makes a sentence of a clause, without changing the case of a member's name at its start. */
+export function toSentence(clause: string, member: string): string {
+  return `${clause.startsWith(member) ? clause : capitalized(clause)}.`;
 }
 
 export function syncText({ info, syncs }: Observed): string {
   const under = quantileUnderMs(syncs, 0.99);
   const p99 = under === undefined ? `over ${formatMs(quantileOverMs(syncs, 0.99))}` : `under ${formatMs(under)}`;
-  const longest = longestMs(syncs) === 0 ? '' : `, the longest over ${formatMs(longestMs(syncs))}`;
-  return `${info.name}: ${formatCount(syncs.count)} WAL syncs, 99% of them ${p99}${longest}.`;
+  const max = longestMs(syncs) === 0 ? '' : `, max over ${formatMs(longestMs(syncs))}`;
+  return `${info.name}: WAL fsync p99 ${p99}${max} (${countOf(syncs.count, 'fsync')}).`;
 }
 
-/** Of one member, or of all that synced. */
+/** The WAL fsync latency of the named member, or of every member that has any. */
 export function syncTexts({ members }: Case, name?: string): string[] {
   return members.filter(({ info, syncs }) => syncs.count > 0 && info.name === (name ?? info.name)).map(syncText);
 }
 
 export function slowCallsText({ member, method, slow, count, overMs }: SlowCalls): string {
-  return `${formatCount(slow)} of ${countOf(count, `${method} call`)} on ${member} took over ${formatMs(overMs)}`;
+  return `${formatCount(slow)} of ${countOf(count, `${method} call`)} on ${member} took over ${formatMs(overMs)}.`;
 }
 
-/** `count` leader changes came with the event. */
+/** Says that `count` of the leader changes followed `event`, such as "a stall". */
 export function beforeChangesText({ changes }: Case, count: number, event: string): string | undefined {
   if (count === 0) return undefined;
-  if (changes.length === 1) return `Right before the leader changed, ${event}.`;
-  return `Before ${count} of the ${changes.length} leader changes, ${event}.`;
+  if (changes.length === 1) return `The leader change came right after ${event}.`;
+  return `${count} of the ${changes.length} leader changes came right after ${event}.`;
 }
 
-export function changedText({ timeline, changes }: Case): string {
-  return changes.length === 0 ? '' : `, and the leader changed ${timesText(changes.length)} in ${spanText(timeline)}`;
+export function changedText({ timeline, changes }: Case): string | undefined {
+  return changes.length === 0 ? undefined : `The leader changed ${timesText(changes.length)} in ${spanText(timeline)}.`;
 }
 
 export function spanText({ durationS, observedS = durationS, isUndated }: Timeline): string {
@@ -62,10 +68,10 @@ export function spanText({ durationS, observedS = durationS, isUndated }: Timeli
 }
 
 export function observedText(observedS: number | undefined): string {
-  return observedS === undefined ? 'what was saved' : formatSeconds(Math.max(1, Math.round(observedS)));
+  return observedS === undefined ? 'the saved data' : formatSeconds(Math.max(1, Math.round(observedS)));
 }
 
-/** `2025-03-04 10:00:14 UTC`. */
+/** Formats a time as `2025-03-04 10:00:14 UTC`. */
 export function clockText(startedAt: string, t: number): string {
   return `${dayAndTime(startedAt, t).join(' ')} UTC`;
 }
@@ -87,7 +93,7 @@ export function timesText(count: number): string {
   return count === 1 ? 'once' : count === 2 ? 'twice' : `${formatCount(count)} times`;
 }
 
-/** `a, b and c`, each once. */
+/** Lists distinct names as `a, b and c`. */
 export function namesText(names: readonly string[]): string {
   return new Intl.ListFormat('en-GB').format([...new Set(names)].sort());
 }

@@ -1,4 +1,4 @@
-/** The words if no cause was found. */
+/** The text of a diagnosis that found no cause: the cluster is healthy, or the result is inconclusive. */
 import type { Case } from '../../judge/diagnosis/case.ts';
 import type { Silent } from '../../judge/diagnosis/causes/absence.ts';
 import type { Counter, Healthy, NoCause, Remedy } from '../../judge/diagnosis/without-cause.ts';
@@ -25,90 +25,103 @@ type Words = Pick<Answer, 'text' | 'evidence' | 'steps'>;
 
 const REMEDIES: Readonly<Record<Exclude<Remedy, 'watch-there' | 'renew-certificates'>, string>> = {
   'compare-clocks':
-    'Compare the clocks of the members, and set up NTP. A member that answers late causes this warning too',
-  'client-tls': 'Check that the clients use TLS, with a certificate of the CA that etcd trusts',
-  'open-files': 'Find the client that opens so many connections, or raise LimitNOFILE of etcd',
-  'whole-log': 'Give its log to the end, and those of the other members: a start waits for a majority',
+    "Compare the members' clocks, and set up NTP. A slow member can also trigger etcd's clock drift warning.",
+  'client-tls': 'Check that clients use TLS, with a certificate from a CA that etcd trusts.',
+  'open-files': "Find the client that opens too many connections, or raise etcd's LimitNOFILE.",
+  'whole-log': "Add the rest of this log and the other members' logs. A starting member waits for quorum.",
   'add-metrics':
-    'Add the metrics of that time, which show all WAL syncs and round trips: --prometheus URL or --metrics FILE',
-  'add-logs': 'Add the logs of all members, which show pauses, stops and moves of the leader: --log FOLDER',
+    'Add metrics for that period to see WAL fsync latency and peer RTT: --prometheus URL or --metrics FILE',
+  'add-logs': 'Add the logs of all members to see stalls, shutdowns and leader transfers: --log DIRECTORY',
 };
 
 function remedyText(remedy: Remedy, { timeline }: Case): string {
   if (remedy === 'watch-there') return localText('watchThere', timeline);
   if (remedy !== 'renew-certificates') return REMEDIES[remedy];
-  return `Check the clocks and when the certificates expire: ${clusterRunbook('renew-certificates', timeline)}`;
+  return `Check the clocks and the certificate expiry dates: ${clusterRunbook('renew-certificates', timeline)}`;
 }
 
 const COUNTERS: Readonly<Record<Counter, string>> = {
-  leaderless: 'leaderless moment',
+  leaderless: 'leaderless sample',
   lateHeartbeats: 'late heartbeat',
   failedProposals: 'failed proposal',
-  lateAnswers: 'very late answer',
+  lateAnswers: 'very slow response',
   slowRequests: 'slow request',
 };
 
 const NO_CAUSE: Wording<NoCause, Words, Case> = {
   healthy,
   'nothing-read': ({ silent }) => ({
-    text: 'Inconclusive: no member could be read for long enough.',
+    text: 'Inconclusive: no member responded for long enough.',
     evidence: silent.map(({ member, error }) => `${member}: ${error}`),
     steps: ['Watch for longer: --for 10m'],
   }),
   'silent-at-the-end': ({ on, silent }) => ({
-    text: `Inconclusive: ${on.join(' and ')} did not answer at the end.`,
+    text: `Inconclusive: ${namesText(on)} had stopped responding when the watch ended.`,
     evidence: silent.map(errorText),
-    steps: ['Watch again, to see whether it comes back: etcdmark diagnose'],
+    steps: ['Diagnose again to see whether the cluster recovers: etcdmark diagnose'],
   }),
   'hidden-members': ({ silent }) => ({
-    text: `Inconclusive: the other members hear ${namesText(silent.map(({ member }) => member))}, but it cannot be read from here. Nothing else was wrong.`,
+    text: `Inconclusive: ${namesText(silent.map(({ member }) => member))} can reach the other members, but cannot be reached from this host. No other problems were found.`,
     evidence: silent.map(errorText),
-    steps: ['Run it where all members can be reached, or add their metrics: --prometheus URL'],
+    steps: ['Diagnose from a host that can reach all members, or add their metrics: --prometheus URL'],
   }),
   'too-few-reads': ({ on, silent }, { timeline }) => ({
-    text: `Inconclusive after ${spanText(timeline)}: reads at ${on} are slow because of the network or a busy machine.`,
+    text: `Inconclusive after ${spanText(timeline)}: reads on ${on} are slow, because of either the network or a busy host.`,
     evidence: silent.map(errorText),
     steps: ['Watch for longer: --for 1m'],
   }),
   gap: ({ gap, starts }, { timeline: { gaps = [] } }) => ({
-    text: `Inconclusive: ${present([startsText(starts), gap.text]).join(', but ')}`,
+    text: starts.length === 0 ? `Inconclusive: ${gap.text}` : `Inconclusive: ${gap.text}. ${startsText(starts)}`,
     evidence: [],
     steps: gaps.map(({ next }) => next),
   }),
   'no-disk-metrics': ({ on, failed, remedy }) => ({
-    text: `Inconclusive: the metrics of the disk are missing for ${namesText(on)}. Nothing else was wrong.`,
+    text: `Inconclusive: disk metrics are missing for ${namesText(on)}. No other problems were found.`,
     evidence: failed.map(({ member, metricsError }) => `${member}: ${metricsError}`),
     steps: [
       {
         'metrics-endpoints':
-          "Name the addresses of etcd's --listen-metrics-urls: --metrics-endpoints HOST:2381, or HOST:2383 since Talos 1.14",
-        'wal-metric': 'Give metrics that include etcd_disk_wal_fsync_duration_seconds_bucket',
+          "Pass the addresses in etcd's --listen-metrics-urls (port 2383 since Talos 1.14): --metrics-endpoints HOST:2381",
+        'wal-metric': 'Provide metrics that include etcd_disk_wal_fsync_duration_seconds_bucket.',
       }[remedy],
     ],
   }),
   'slow-handshakes': ({ tail: { member, peer, p99OverMs, quickUnderMs } }, { timeline }) => ({
-    text: `Inconclusive: the peer round trip p99 from ${member} to ${peer} is over ${formatMs(p99OverMs)}, although the quicker half is under ${formatMs(quickUnderMs)}. This points to slow new connections: DNS or TLS.`,
-    evidence: ['A link that is slow for a part of the time gives the same figures.'],
+    text: `Inconclusive: peer RTT p99 from ${member} to ${peer} is over ${formatMs(p99OverMs)}, but the faster half of the probes took under ${formatMs(quickUnderMs)}. This suggests slow DNS or TLS on new connections.`,
+    evidence: ['An intermittently slow link would produce the same numbers.'],
     steps: [
-      `On ${member}, check how long DNS takes to resolve the peer URLs, and how long a TLS handshake with ${peer} takes`,
-      `Measure the link from ${member}: ${localText('roundTrips', timeline)}`,
+      `On ${member}, time the DNS lookup of the peer URLs and a TLS handshake with ${peer}.`,
+      `Measure the peer RTT from ${member}: ${localText('roundTrips', timeline)}`,
     ],
   }),
   'unexplained-changes': ({ count, isSinceStart, remedies }, context) =>
-    unexplained(`the leader changed ${timesText(count)}`, remedies, context, isSinceStart),
+    unexplained(
+      isSinceStart
+        ? `Inconclusive: the leader has changed ${timesText(count)} since the members started.`
+        : `Inconclusive: the leader changed ${timesText(count)} in ${spanText(context.timeline)}.`,
+      remedies,
+      context,
+    ),
   'unexplained-events': ({ on, kind, count, worst, remedies }, context) => {
-    const what = `${namesText(on)} had ${countOf(count, TROUBLES[kind])}${worst.ms ? ` of up to ${formatMs(worst.ms)}` : ''}`;
+    const max = worst.ms ? ` (max ${formatMs(worst.ms)})` : '';
+    const text = `Inconclusive: ${namesText(on)} had ${countOf(count, TROUBLES[kind])}${max} in ${spanText(context.timeline)}.`;
     const evidence = present([worst.text !== undefined && quoteText(context.timeline, worst)]);
-    return { ...unexplained(what, remedies, context), evidence };
+    return { ...unexplained(text, remedies, context), evidence };
   },
-  'no-leader': ({ on, remedies }, context) => unexplained(`${on} was left without a leader`, remedies, context),
+  'no-leader': ({ on, remedies }, context) =>
+    unexplained(`Inconclusive: ${on} had no leader in its last sample.`, remedies, context),
   'long-write': ({ on, measured, remedies }, context) =>
-    unexplained(`a write to the disk of ${on} took over ${formatMs(measured)}`, remedies, context),
+    unexplained(`Inconclusive: a disk write on ${on} took over ${formatMs(measured)}.`, remedies, context),
   'held-up-together': ({ on, remedies }, context) =>
-    unexplained(`${on} and this program were held up together`, remedies, context),
+    unexplained(`Inconclusive: ${on} and etcdmark stalled at the same time.`, remedies, context),
   'high-count': ({ on, counter, measured, remedies }, context) =>
-    unexplained(`${on} had ${countOf(measured, COUNTERS[counter])}`, remedies, context),
-  'slow-calls': ({ calls, remedies }, context) => unexplained(slowCallsText(calls), remedies, context),
+    unexplained(
+      `Inconclusive: ${on} had ${countOf(measured, COUNTERS[counter])} in ${spanText(context.timeline)}.`,
+      remedies,
+      context,
+    ),
+  'slow-calls': ({ calls, remedies }, context) =>
+    unexplained(`Inconclusive: ${slowCallsText(calls)}`, remedies, context),
 };
 
 export function isNoCause(found: { readonly id: string }): found is NoCause {
@@ -120,63 +133,64 @@ export function noCauseWords(found: NoCause, context: Case): Words {
   return { ...words, steps: [...(found.missing ? noCauseWords(found.missing, context).steps : []), ...words.steps] };
 }
 
-function startsText(starts: readonly MemberEvent[]): string | undefined {
-  if (starts.length === 0) return undefined;
+function startsText(starts: readonly MemberEvent[]): string {
+  const names = namesText(starts.map(({ member }) => member));
   const longestS = Math.round(Math.max(...starts.map(({ t, endT }) => endT - t)));
-  const after = longestS === 0 ? '' : ` after ${starts.length > 1 ? 'at most ' : ''}${formatSeconds(longestS)}`;
-  return `etcd on ${namesText(starts.map(({ member }) => member))} was ready${after}`;
+  if (longestS === 0) return `etcd on ${names} became ready.`;
+  return `etcd on ${names} became ready ${starts.length > 1 ? 'within' : 'after'} ${formatSeconds(longestS)}.`;
 }
 
 function errorText({ endpoint, error }: Silent): string {
   return `${endpoint}: ${error}`;
 }
 
-function unexplained(what: string, remedies: readonly Remedy[], context: Case, isSinceStart = false): Words {
-  const when = isSinceStart ? 'since the members started' : `in ${spanText(context.timeline)}`;
-  const text = `Inconclusive: ${what} ${when}, and the data does not show why.`;
-  return { text, evidence: syncTexts(context), steps: remedies.map((remedy) => remedyText(remedy, context)) };
+function unexplained(finding: string, remedies: readonly Remedy[], context: Case): Words {
+  const steps = remedies.map((remedy) => remedyText(remedy, context));
+  return { text: `${finding} The data does not show why.`, evidence: syncTexts(context), steps };
 }
 
 function healthy(found: Healthy, context: Case): Words {
   const { members, timeline } = context;
-  const { unseenPeers, commitWarning, coverage } = found;
+  const { unseenPeers, commitWarning, coverage, stops } = found;
   const seen = members.map(({ info }) => info.name).filter((name) => !coverage.unseen.includes(name));
-  const where = unseenPeers.length + coverage.unseen.length === 0 ? '' : ` on ${namesText(seen)}`;
   const sentences = present([
-    `Nothing was wrong${where} in ${observedText(coverage.eachS)}`,
-    endingText(found, context) ?? calmText(found, context),
-    commitWarning && `But commits were slow. ${checkText(commitWarning)}`,
+    unseenPeers.length + coverage.unseen.length === 0
+      ? `No problems found in ${observedText(coverage.eachS)}.`
+      : `No problems found on ${namesText(seen)} in ${observedText(coverage.eachS)}.`,
+    ...(stops.length > 0 ? [endingText(stops, context)] : stabilityTexts(found, context)),
+    commitWarning && `However, backend commits were slow. ${checkText(commitWarning)}.`,
   ]);
   return {
-    text: `${sentences.join('. ')}.`,
+    text: sentences.join(' '),
     evidence: present([
-      unseenPeers.length > 0 && `Not seen: member ${namesText(unseenPeers)}. The answer does not cover other members.`,
-      coverage.unseen.length > 0 && `Not seen: etcd on ${namesText(coverage.unseen)}. Add its log.`,
+      unseenPeers.length > 0 && `Incomplete data: this result does not cover member ${namesText(unseenPeers)}.`,
+      coverage.unseen.length > 0 && `Incomplete data: add the etcd log of ${namesText(coverage.unseen)}.`,
       ...coverage.partlySeen.map(
         ({ member, t, endT, seenS }) =>
-          `${member} was seen for ${formatSeconds(Math.round(seenS))} of ${formatSeconds(Math.round(timeline.durationS))}${atText(timeline, t, 'from')}${atText(timeline, endT, 'to')}. The other time was not seen.`,
+          `The data for ${member} covers only ${formatSeconds(Math.round(seenS))} of ${formatSeconds(Math.round(timeline.durationS))}${atText(timeline, t, 'from')}${atText(timeline, endT, 'to')}.`,
       ),
-      ...found.withHiccups.map((name) => `${syncTexts(context, name).join('')} So few slow syncs do no harm.`),
+      ...found.withHiccups.map((name) => `${syncTexts(context, name).join('')} Slow fsyncs this rare are harmless.`),
       found.withoutCommits.length > 0 &&
-        `Not seen: the commits of ${namesText(found.withoutCommits)}. To judge them, add etcd_disk_backend_commit_duration_seconds_bucket.`,
+        `Incomplete data: to check backend commits on ${namesText(found.withoutCommits)}, add etcd_disk_backend_commit_duration_seconds_bucket.`,
       timeline.samples.length === 0 &&
-        'A log shows only WAL syncs of over a second, and not how full the database is. Metrics show both.',
+        'Logs show neither WAL fsyncs under 1 s nor quota usage. Add metrics to check both.',
     ]),
-    steps: present([commitWarning && COMMIT_STEP, `If the trouble comes and goes, ${localText('watch', timeline)}`]),
+    steps: present([commitWarning && COMMIT_STEP, localText('watch', timeline)]),
   };
 }
 
-function endingText({ stops }: Healthy, { timeline }: Case): string | undefined {
-  if (stops[0] === undefined) return undefined;
+function endingText(stops: readonly MemberEvent[], { timeline }: Case): string {
   const members = namesText(stops.map(({ member }) => member));
   return stops.length === 1
-    ? `The log of ${members} ends with a stop${atText(timeline, stops[0].t)}: check that it runs again`
-    : `The logs of ${members} end with a stop: check that they run again`;
+    ? `The log of ${members} ends with a shutdown${atText(timeline, stops[0]!.t)}. Check that the member is running again.`
+    : `The logs of ${members} end with a shutdown. Check that these members are running again.`;
 }
 
-function calmText({ syncUnderMs, coverage }: Healthy, { events }: Case): string {
+function stabilityTexts({ syncUnderMs, coverage }: Healthy, { events }: Case): string[] {
   const wasElected = ofKind(events, 'planned-election').length > 0;
-  const leader = wasElected ? 'Leaders were elected only at a start or as planned' : 'The leader did not change';
-  const syncs = syncUnderMs !== undefined && `99% of the WAL syncs took under ${formatMs(syncUnderMs)}`;
-  return present([coverage.eachS !== undefined && leader, syncs]).join(', and ');
+  return present([
+    coverage.eachS !== undefined &&
+      (wasElected ? 'All leader elections were planned or followed a startup.' : 'The leader did not change.'),
+    syncUnderMs !== undefined && `WAL fsync p99 was under ${formatMs(syncUnderMs)}.`,
+  ]);
 }

@@ -21,7 +21,7 @@ export const quota: CheckRule<'room in the database', { measured: number; fileBy
 
 export const equalQuotas: CheckRule<'equal quotas', UnequalQuotas> = {
   id: 'equal quotas',
-  source: 'etcd documentation, "Maintenance": the alarm of one member holds for the whole cluster',
+  source: 'etcd documentation, "Maintenance": an alarm on one member applies to the whole cluster',
   check(context) {
     const unequal = unequalQuotas(context);
     return unequal && { verdict: 'fail', ...unequal };

@@ -57,7 +57,7 @@ export const hugePages: CheckRule<'huge pages', { mode: string }> = {
 
 export const schedulers: CheckRule<'I/O scheduler', { disks: readonly { disk: string; scheduler: string }[] }> = {
   id: 'I/O scheduler',
-  source: 'field practice: a scheduler that reorders writes delays syncs',
+  source: 'field practice: a scheduler that reorders writes delays fsyncs',
   check({ facts: { host } }) {
     if (host === undefined || host.schedulers.length === 0) return undefined;
     const wrong = host.schedulers.filter(

@@ -16,7 +16,7 @@ export const memberCount: CheckRule<'odd number of members', { voting: number; t
 
 export const versions: CheckRule<'one version', { known: string[] }> = {
   id: 'one version',
-  source: 'etcd documentation, "Upgrading": only during an upgrade',
+  source: 'etcd documentation, "Upgrading": versions should differ only during an upgrade',
   check({ timeline }) {
     const known = [...new Set(timeline.members.flatMap(({ version }) => version ?? []))].sort();
     if (known.length === 0) return undefined;
