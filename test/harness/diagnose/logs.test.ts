@@ -24,13 +24,13 @@ const REFUSED = 'dial tcp 192.0.2.12:2380: connect: connection refused';
 
 describe.each([
   ['log-k3s-no-space.log', 'quota', /was full at 2025-03-04 10:00:01 UTC/],
-  ['log-peer-timeout.log', 'network', /could not reach 2b3c4d5e6f708192.*down/],
-  ['log-vm-pause.log', 'pause', /node-1 stood still for 2.61 s, and the leader changed once/],
-  ['log-large-lists.log', 'clients', /4 lists of up to 584 MiB, which took up to 12.7 s/],
-  ['log-capnslog.log', 'disk', /2 WAL syncs .* 2.88 s, and the leader changed once/],
-  ['log-journal-text.log', 'disk', /4 WAL syncs .* 1.25 s/],
-  ['log-docker-json.log', 'disk', /3 WAL syncs .* 1.44 s/],
-  ['log-rotated.log.gz', 'disk', /3 WAL syncs .* 1.44 s/],
+  ['log-peer-timeout.log', 'network', /failed to reach 2b3c4d5e6f708192.*down/],
+  ['log-vm-pause.log', 'pause', /node-1 stalled for 2.61 s\. The leader changed once/],
+  ['log-large-lists.log', 'clients', /4 lists of up to 584 MiB\. The slowest took 12.7 s/],
+  ['log-capnslog.log', 'disk', /2 WAL fsyncs .* 2.88 s\)\. The leader changed once/],
+  ['log-journal-text.log', 'disk', /4 WAL fsyncs .* 1.25 s/],
+  ['log-docker-json.log', 'disk', /3 WAL fsyncs .* 1.44 s/],
+  ['log-rotated.log.gz', 'disk', /3 WAL fsyncs .* 1.44 s/],
 ])('%s', (name, cause, text) => {
   const expected = { cause, verdict: 'fail', text: expect.stringMatching(text) as unknown };
 
@@ -66,7 +66,9 @@ it.each([
 it('is judged although the cluster is down, which rules out a pass', async () => {
   const down = { offline: false, endpoints: `127.0.0.1:${(await freePorts(1))[0]}` };
   expect((await offline({ ...down, log: casePath('log-capnslog.log') })).cause).toBe('disk');
-  expect((await offline({ ...down, log: casePath('restarts-3.5') })).text).toContain('the cluster cannot be watched');
+  expect((await offline({ ...down, log: casePath('restarts-3.5') })).text).toContain(
+    'the live cluster could not be read',
+  );
 });
 
 it('is drawn with a lane, clock times and one mark for the election', async () => {
@@ -185,12 +187,12 @@ it("excuses the complaints of one member with the planned restart in another's l
 it('keeps to --since and --until', async () => {
   const log = casePath('log-docker-json.log');
   expect((await offline({ log, since: '15s', until: '2025-03-04T11:00:20+01:00' })).log?.slowSyncs.count).toBe(1);
-  await expect(offline({ log, until: '2025-03-03' })).rejects.toThrow('has no line in this time');
+  await expect(offline({ log, until: '2025-03-03' })).rejects.toThrow('has no lines in this time range');
 });
 
 it.each([
-  ['hello\nworld', /m2.log is not a log of etcd.*first line is: hello$/],
-  ['{"level":"info","ts":1,"caller":"app/main.go:1","msg":"ready"}', /m2.log is not a log of etcd/],
+  ['hello\nworld', /m2.log is not an etcd log.*First line: hello$/],
+  ['{"level":"info","ts":1,"caller":"app/main.go:1","msg":"ready"}', /m2.log is not an etcd log/],
   [caseText('metrics-rare-stalls.txt'), /use --metrics/],
   ['', /m2.log is empty/],
 ])('refuses another file, even beside a good one (%#)', async (content, message) => {

@@ -16,7 +16,7 @@ describe('the peer round trip histogram', () => {
   it('does not blame the network for handshakes, but mentions them', async () => {
     const { cause, evidence } = await fromFiles('metrics', caseText('metrics-handshakes.txt'));
     expect(cause).toBe('none');
-    expect(evidence.join()).toMatch(/over 51.2 ms, while the quicker half is under 800 µs/);
+    expect(evidence.join()).toMatch(/over 51.2 ms, but the faster half of the probes took under 800 µs/);
   });
 
   it('reports handshakes that take seconds', async () => {

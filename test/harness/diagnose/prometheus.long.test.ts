@@ -84,12 +84,12 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
   });
 
   it.each([
-    ['healthy', 'none', /^Nothing was wrong in 12 h/],
+    ['healthy', 'none', /^No problems found in 12 h/],
     ['slow', 'disk', /over 64 ms.* from 2025-03-04 (14:5|15:0)/],
     ['slower', 'disk', /over 16 ms.* from 2025-03-04 (14:5|15:0)/],
     ['restarted', 'unknown', /m1 had 1 restart/],
-    ['down', 'pause', /did not answer .* from 2025-03-04 20:00/],
-    ['forgotten', 'unknown', /nothing of m1 for the last 2 h/],
+    ['down', 'pause', /did not respond .* from 2025-03-04 20:00/],
+    ['forgotten', 'unknown', /no data for m1 in the last 2 h/],
     ['elections', 'unknown', /leader changed 4 times/],
   ])('%s is %s', async (name, cause, text) => {
     const diagnosis = await offline({ ...access, selector: `cluster=${name}` });
@@ -105,7 +105,7 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
   it.each([
     [{}, /has 7 etcd clusters: .*--selector 'cluster="slow"' \(m1\)/],
     [{ selector: 'cluster=other' }, /has no etcd_server_has_leader\{cluster="other"\}/],
-    [{ selector: 'a="b"} or up{' }, /is not a list of labels/],
+    [{ selector: 'a="b"} or up{' }, /is not a valid label selector/],
     [{ selector: 'a=~"("' }, /refuses the query.*--selector/],
     [{ prometheusUser: 'reader:wrong' }, /denies access \(401\)/],
     [{ prometheusCacert: undefined }, /Add --prometheus-cacert/],
@@ -131,6 +131,6 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
       prometheusTokenFile: join(folder, 'token'),
     };
     const { text } = await offline(options).finally(() => proxy.close());
-    expect(text).toBe('Inconclusive: Prometheus warns: a store is down');
+    expect(text).toBe('Inconclusive: Prometheus returned a warning: a store is down');
   });
 });

@@ -18,8 +18,8 @@ it.each([
   const { cause, text, evidence } = await fromFiles('metrics', content);
   expect(cause).toBe('unknown');
   expect(text).toContain('may be too slow');
-  expect(evidence.join()).toContain('48 of its WAL syncs took over 512 ms');
-  expect(evidence.join()).toContain('99% of them under 4 ms');
+  expect(evidence.join()).toContain('48 WAL fsyncs on m1.log took over 512 ms');
+  expect(evidence.join()).toContain('WAL fsync p99 under 4 ms');
 });
 
 it.each([
@@ -60,13 +60,13 @@ it('warns of commits of 40 ms on any member, and fails them with --strict-commit
   );
   expect([usual!.exitCode, strict!.exitCode]).toEqual([0, 99]);
   expect(usual!.stdout.replaceAll(/\s+/g, ' ')).toMatch(/commit p99 of \S*committing: .* For faster commits, raise/);
-  expect(strict!.stdout.replaceAll(/\s+/g, ' ')).toContain('1% of its database commits take over 32 ms');
+  expect(strict!.stdout.replaceAll(/\s+/g, ' ')).toMatch(/Backend commit p99 on \S*committing is over 32 ms/);
 });
 
 it('takes the commits of a file without an uptime for its time, and notes a few slow syncs', async () => {
   const text = caseText('metrics-young-member.txt');
   const { cause, evidence } = await fromFiles('metrics', text);
-  expect([cause, evidence.join()]).toEqual(['none', expect.stringContaining('the longest over 128 ms')]);
+  expect([cause, evidence.join()]).toEqual(['none', expect.stringContaining('max over 128 ms')]);
   const withFewCommits = text.replaceAll(/(backend_commit.*) 48[01]$/gm, '$1 40');
   expect((await fromFiles('metrics', withFewCommits)).cause).toBe('unknown');
 });

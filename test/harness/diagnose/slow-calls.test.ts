@@ -12,7 +12,7 @@ it('names slow logins', async () => {
 it('says that the limit lies inside a bucket, and names the leader changes', async () => {
   const diagnosis = await offline({ metrics: casePath('metrics-p99-near-limit.txt') });
   expect(diagnosis.cause).toBe('unknown');
-  expect(diagnosis.text).toMatch(/leader changed 36 times.* limit of 10 ms .* bucket of 8 ms to 16 ms/);
+  expect(diagnosis.text).toMatch(/bucket \(8 ms to 16 ms\) as the 10 ms limit.* leader has changed 36 times/);
   expect(JSON.stringify(diagnosis)).not.toMatch(/chance|for longer/);
 });
 

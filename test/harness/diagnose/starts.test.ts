@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { A, casePath, caseText, fromFiles, zap } from './support.ts';
 
-const SETTINGS = 'etcd refuses its settings';
+const SETTINGS = 'The etcd configuration is invalid';
 
 describe.each(['3.4', '3.5', '3.7'])('etcd %s', (version) => {
   const sections = gunzipSync(readFileSync(casePath(`starts-${version}.log.gz`)))
@@ -24,21 +24,21 @@ describe.each(['3.4', '3.5', '3.7'])('etcd %s', (version) => {
     ['config', 'pause', SETTINGS, 'configYAML'],
     ['name', 'pause', SETTINGS, 'local name'],
     ['bootstrapped', 'pause', 'data directory is empty', 'already been bootstrapped'],
-    ['count', 'pause', 'does not fit the cluster', 'member count is unequal'],
+    ['count', 'pause', 'does not match the cluster', 'member count is unequal'],
     ['nopeers', 'pause', 'cannot join', 'connection refused'],
-    ['port', 'pause', 'another process', 'already in use'],
-    ['addr', 'pause', 'its machine does not have', '10.9.9.9'],
+    ['port', 'pause', 'Another process', 'already in use'],
+    ['addr', 'pause', 'the host does not have', '10.9.9.9'],
     ['cert', 'pause', 'cannot load a certificate', 'no.crt'],
-    ['denied', 'pause', 'may not use its files', '/data/root'],
-    ['wal', 'corrupt', 'The WAL of m1', 'crc mismatch'],
-    ['db', 'corrupt', 'The data of m1', 'invalid database'],
-    ['dbcut', 'corrupt', 'The data of m1', 'SIGBUS'],
-    ['wiped', 'corrupt', 'The data of m3', 'out of range'],
+    ['denied', 'pause', 'no permission to access its files', '/data/root'],
+    ['wal', 'corrupt', 'The WAL on m1', 'crc mismatch'],
+    ['db', 'corrupt', 'The data on m1', 'invalid database'],
+    ['dbcut', 'corrupt', 'The data on m1', 'SIGBUS'],
+    ['wiped', 'corrupt', 'The data on m3', 'out of range'],
   ])('%s is %s: %s', async (name, cause, words, quote) => {
     const { causes, evidence, steps } = await fromFiles('log', sections[sections.indexOf(name) + 1]!);
     expect(causes).toMatchObject([{ cause, text: expect.stringContaining(words) as string }]);
     expect(evidence[0]).toContain(quote);
-    expect(steps.join()).not.toMatch(/metrics|who stopped/);
+    expect(steps.join()).not.toMatch(/metrics|what stopped/);
   });
 });
 
@@ -47,9 +47,9 @@ const K3S_DATA = '/var/lib/rancher/k3s/server/db/etcd';
 it.each([
   ['k3s-wal-damaged', 'corrupt', `crc mismatch.*copy of ${K3S_DATA} .*replace-member --distribution k3s`],
   ['member-removed', 'pause', 'was removed.*permanently removed.*/data/etcd aside.*empty data directory'],
-  ['start-refused', 'pause', 'does not start.*restarted it 8 times.*failed to verify flags: error unmarshaling'],
+  ['start-refused', 'pause', 'fails to start.*restarted it 8 times.*failed to verify flags: error unmarshaling'],
   ['k3s-slow-disk', 'disk', `etcdmark probe ${K3S_DATA} `],
-  ['k3s-redial', 'none', '^Nothing was wrong'],
+  ['k3s-redial', 'none', '^No problems found'],
   // Half of its lines are slow requests, as in an excerpt of a worse log.
   ['few-slow-requests', 'unknown', '3 slow requests'],
 ])('log-%s.log is %s', async (name, wanted, words) => {
@@ -63,12 +63,12 @@ it('reads the error of RKE2 as that of k3s, and quotes what a pager has left of 
   const log = caseText('log-k3s-wal-damaged.log');
   expect((await fromFiles('log', log.replaceAll('k3s', 'rke2'))).steps[1]).toContain('--distribution rke2');
   const { text, evidence } = await fromFiles('log', log.replace(/^(.{118}).+/gm, '$1>'));
-  expect([text, evidence[0]].join()).toMatch(/does not start.*Failed to reconcile with temporary et>/);
+  expect([text, evidence[0]].join()).toMatch(/fails to start.*Failed to reconcile with temporary et>/);
 });
 
 it.each([
   ['log', 'log-rke2-journal.log', /RKE2 runs etcd in a pod, so use --log \/var\/log\/pods/],
-  ['log', 'endpoint-status.txt', /etcdctl endpoint status.*--database-size.*first line is: \+-----/],
+  ['log', 'endpoint-status.txt', /etcdctl endpoint status.*--database-size.*First line: \+-----/],
   ['metrics', 'endpoint-status.txt', /etcdctl endpoint status.*--database-size/],
 ] as const)('says what to give for --%s %s', async (flag, name, words) => {
   await expect(fromFiles(flag, caseText(name))).rejects.toThrow(words);
@@ -84,40 +84,40 @@ const failed = (atS: number): string => line(atS, 'systemd', "k3s.service: Faile
 const k3sFatal = (text: string): string => line(5, 'k3s', `time="2025-03-04T10:00:05Z" level=fatal msg="${text}"`);
 
 it.each([
-  ['a log that ends during a start', start(0), /unfinished start.* Give its log to the end[^|]*$/],
-  ['a join after one peer was silent', start(0) + unanswered + elected(2), /^Nothing was wrong/],
+  ['a log that ends during a start', start(0), /incomplete startup.* Add the rest of this log[^|]*$/],
+  ['a join after one peer was silent', start(0) + unanswered + elected(2), /^No problems found/],
   [
     'another error after a silent peer',
     start(0) + unanswered + warned(1, 'bootstrap failed', 'member count is unequal'),
-    /does not fit the cluster/,
+    /does not match the cluster/,
   ],
-  ['an unknown error of a start', start(0) + warned(1, 'failed to start etcd', 'odd'), /^m1 does not start\. .*odd/],
+  ['an unknown error of a start', start(0) + warned(1, 'failed to start etcd', 'odd'), /^m1 fails to start\. .*odd/],
   [
     'an etcd that closes without a leader',
     start(0) + warned(1, 'failed to mount', 'odd') + zap(1, 'closing etcd server'),
-    /^m1 does not start\. .*odd/,
+    /^m1 fails to start\. .*odd/,
   ],
   [
     'a removed member that is back',
     caseText('log-member-removed.log').replaceAll('2026', '2024').replace('gateway-etcd-2', 'm1') +
       start(0) +
       elected(1),
-    /^m1 did not start.*\| Check that it runs now[^|]*$/,
+    /^m1 failed to start.*\| Add the log since that start, or check that m1 is running now[^|]*$/,
   ],
   [
     'a missing program',
     line(0, 'systemd', 'etcd.service: Main process exited, code=exited, status=203/EXEC'),
-    /systemd cannot run it/,
+    /systemd cannot run the unit/,
   ],
   [
     'an error of k3s itself',
     k3sFatal('listen tcp :6443: bind: address already in use') + failed(5),
-    /^m1 ended with an error\. .*:6443/,
+    /^m1 exited with an error\. .*:6443/,
   ],
   [
     'a failed join in the second of its start',
     line(5, 'k3s', start(5.4)) + k3sFatal('ETCD join failed: etcdserver: unhealthy cluster'),
-    /^m1 does not start: it cannot join/,
+    /^m1 fails to start\. The member cannot join/,
   ],
   [
     'a removed server of k3s',
@@ -130,12 +130,12 @@ it.each([
       line(1, 'k3s', elected(1)) +
       line(9, 'systemd', 'Stopping Lightweight Kubernetes...') +
       failed(10),
-    /^Nothing was wrong/,
+    /^No problems found/,
   ],
   [
     'the flags of another container',
     `etcd-1 | ${start(0)}etcd-1 | ${elected(1)}web-1 | flag provided but not defined: -x\n`,
-    /^Nothing was wrong/,
+    /^No problems found/,
   ],
   [
     'a missing certificate while it runs',

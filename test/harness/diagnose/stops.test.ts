@@ -23,10 +23,10 @@ it.each([
 ])('%s is %s', async (_, cause, log) => expect((await fromFiles('log', log)).cause).toBe(cause));
 
 it.each([
-  ['nothing', '', /^Nothing was wrong in 100 s. The log of m1 ends with a stop at 2025-03-04 10:01:40 UTC/],
-  ['a later tail', zap(9_000, 'compact tree index'), /^Nothing was wrong in [^.]+\. Leaders were/],
-  ['the tail of a start', tailOfStart(130), /^Nothing was wrong in [^.]+\. Leaders were/],
-  ['the tail of a late start', tailOfStart(1_300), /^m1 was stopped at .* was down for 20 min\.$/],
+  ['nothing', '', /^No problems found in 100 s. The log of m1 ends with a shutdown at 2025-03-04 10:01:40 UTC/],
+  ['a later tail', zap(9_000, 'compact tree index'), /^No problems found in [^.]+\. All leader elections were planned/],
+  ['the tail of a start', tailOfStart(130), /^No problems found in [^.]+\. All leader elections were planned/],
+  ['the tail of a late start', tailOfStart(1_300), /^m1 was stopped at .* Downtime was 20 min\.$/],
 ])('a stop, and %s in the next section', async (_, next, text) => {
   const log = `==> etcd [b] <==\n${next}==> etcd [a] <==\n${started(0)}${stopped(100)}`;
   expect((await fromFiles('log', log)).text).toMatch(text);

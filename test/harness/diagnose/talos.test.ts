@@ -50,11 +50,11 @@ describe('a support bundle', () => {
   const withFlippedByte = Buffer.from(whole).fill(whole[80]! ^ 1, 80, 81);
   const huge = ['a', 'b'].map((name) => ({ name, text: 'x', sizeBytes: 3 * 2 ** 30 }));
   it.each([
-    ['is cut off', whole.subarray(0, -30), /is a zip that is cut off or damaged/],
+    ['is cut off', whole.subarray(0, -30), /is a truncated or corrupt zip archive/],
     ['has a flipped byte', withFlippedByte, /cannot be read/],
     ['unpacks to more than it says', zipOf([{ ...BUNDLE[0]!, sizeBytes: 10 }]), /cannot be read: too many bytes/],
     ['is too large', zipOf(huge), /over the limit of 4 GiB/],
-    ['has no etcd', zipOf([{ name: 'a.txt', text: 'hello' }]), /has no log of etcd in its 1 file/],
+    ['has no etcd', zipOf([{ name: 'a.txt', text: 'hello' }]), /has no etcd log in its 1 file/],
   ])('is refused if it %s', async (_, zip, message) => {
     await expect(fromFiles('log', zip)).rejects.toThrow(message);
   });
@@ -63,16 +63,16 @@ describe('a support bundle', () => {
 it('reports a good start, which tells nothing about the disk', async () => {
   const { cause, text } = await fromFiles('log', caseText('log-talos-good-start.log'));
   expect(cause).toBe('unknown');
-  expect(text).toContain('etcd on 192.0.2.11 was ready after 8 s');
+  expect(text).toContain('etcd on 192.0.2.11 became ready after 8 s');
 });
 
 describe('a green answer', () => {
-  const spanOf = ({ text }: { text: string }) => /^Nothing was wrong.* in ([^.]+)\./.exec(text)?.[1];
+  const spanOf = ({ text }: { text: string }) => /^No problems found.* in ([^.]+)\./.exec(text)?.[1];
 
   it('covers only the time of the log of etcd', async () => {
     const diagnosis = await offline({ log: casePath('talos-short-etcd-log') });
     expect(spanOf(diagnosis)).toBe('60 min');
-    expect(diagnosis.evidence[0]).toMatch(/^192.0.2.11 was seen for 60 min of 72 h/);
+    expect(diagnosis.evidence[0]).toMatch(/^The data for 192.0.2.11 covers only 60 min of 72 h/);
   });
 
   it('covers the time of the member that was seen least, and not the time between two files', async () => {
@@ -85,14 +85,14 @@ describe('a green answer', () => {
   it('leaves out a node without a log of etcd', async () => {
     const files = [etcdLog('cp-1', quiet(0, 600)), dmesg('cp-2', 0), etcdLog('cp-2', '')];
     const { text, evidence } = await fromFiles('log', zipOf(files));
-    expect(text).toMatch(/^Nothing was wrong on cp-1 in 10 min/);
-    expect(evidence).toContain('Not seen: etcd on cp-2. Add its log.');
+    expect(text).toMatch(/^No problems found on cp-1 in 10 min/);
+    expect(evidence).toContain('Incomplete data: add the etcd log of cp-2.');
   });
 
   it('names no time if only a kernel log has times', async () => {
     const undated = etcdLog('cp-1', '{"level":"info","caller":"mvcc/index.go:214","msg":"compact tree index"}\n');
     const alone = await fromFiles('log', zipOf([undated]));
-    expect(alone.text).toMatch(/^Nothing was wrong in what was saved\./);
+    expect(alone.text).toMatch(/^No problems found in the saved data\./);
     expect((await fromFiles('log', zipOf([undated, dmesg('cp-1', 0)]))).text).toBe(alone.text);
   });
 

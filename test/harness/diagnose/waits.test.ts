@@ -41,7 +41,7 @@ describe('a server under another address', () => {
     expect(found.evidence[0]).toMatch(/192\.0\.2\.14.*192\.0\.2\.57/);
     const resets = found.steps.filter((step) => step.includes('cluster-reset'));
     expect(resets).toEqual([
-      expect.stringMatching(/^Only if it is the only server.*removes all other members.*backup/),
+      expect.stringMatching(/^Only if this is the only server.*removes all other members.*backup/),
     ]);
   });
 
@@ -52,9 +52,9 @@ describe('a server under another address', () => {
 });
 
 it.each([
-  ['k3s-defragments-for-ever', 'pause', /defragmenting its database/],
-  ['k3s-healthy-start', 'none', /^Nothing was wrong/],
-  ['talos-etcd-waits', 'unknown', /Talos has waited for 39 s.*Waiting for etcd spec.*talosctl service etcd/],
+  ['k3s-defragments-for-ever', 'pause', /Defragmenting the database/],
+  ['k3s-healthy-start', 'none', /^No problems found/],
+  ['talos-etcd-waits', 'unknown', /Talos has been waiting for 39 s.*Waiting for etcd spec.*talosctl service etcd/],
 ])('log-%s.log is %s', async (name, wanted, words) => {
   const { cause, text, evidence, steps } = await fromFiles('log', caseText(`log-${name}.log`));
   expect(cause).toBe(wanted);

@@ -12,16 +12,16 @@ const CASES: [name: string, cause: string, text: RegExp][] = [
   [
     'log-restart-loop.log',
     'pause',
-    /^cp-1 was stopped 8 times in 44 min and was down for at least 35 min.* ends with a stop/,
+    /^cp-1 was stopped 8 times in 44 min\. Downtime was at least 35 min.* ends with a shutdown/,
   ],
-  ['log-panic-of-another-pod.log', 'none', /^Nothing was wrong in 15 min/],
-  ['log-sections-healthy.log', 'none', /^Nothing was wrong in 15 min/],
-  ['log-tail-of-start.log', 'none', /^Nothing was wrong in 15 min/],
-  ['log-k0s.log', 'disk', /node-1 .* 3 WAL syncs .* the longest 2.9 s/],
-  ['log-export.csv', 'disk', /3 WAL syncs .* the longest 2.9 s/],
-  ['log-wal-damaged.log', 'corrupt', /^The WAL of m1 is corrupt/],
-  ['log-slow-lists.log', 'clients', /the lists of scans.example.org are large/],
-  ['log-renamed-fields.log', 'network', /m-0 could not reach/],
+  ['log-panic-of-another-pod.log', 'none', /^No problems found in 15 min/],
+  ['log-sections-healthy.log', 'none', /^No problems found in 15 min/],
+  ['log-tail-of-start.log', 'none', /^No problems found in 15 min/],
+  ['log-k0s.log', 'disk', /node-1 .* 3 WAL fsyncs .* \(max 2.9 s\)/],
+  ['log-export.csv', 'disk', /3 WAL fsyncs .* \(max 2.9 s\)/],
+  ['log-wal-damaged.log', 'corrupt', /^The WAL on m1 is corrupt/],
+  ['log-slow-lists.log', 'clients', /large lists of scans.example.org/],
+  ['log-renamed-fields.log', 'network', /m-0 failed to reach/],
 ];
 
 it.each(CASES)('%s shows %s', async (name, cause, text) => {
@@ -88,7 +88,7 @@ describe('a folder', () => {
     expect({ cause, sources, members }).toMatchObject({
       cause: 'none',
       sources: [
-        '14 lines in cp-1/containers/etcd-cp-1_kube-system_etcd-0a1b.log (left out: 14 repeated lines, 2 files without etcd)',
+        '14 lines in cp-1/containers/etcd-cp-1_kube-system_etcd-0a1b.log (skipped: 14 duplicate lines, 2 non-etcd files)',
       ],
       members: [{ name: 'cp-1' }],
     });
@@ -109,7 +109,7 @@ describe('a folder', () => {
   });
 
   it('is an error without etcd, and no pass with a log that cannot be unpacked', async () => {
-    await expect(offline({ log: folderOf({ 'a.txt': 'a' }) })).rejects.toThrow('has no log of etcd in its 1 file');
+    await expect(offline({ log: folderOf({ 'a.txt': 'a' }) })).rejects.toThrow('has no etcd log in its 1 file');
     const log = folderOf({ 'etcd.log': zap(0, 'ready'), 'etcd.log.1.zst': Buffer.from([0x28, 0xb5, 0x2f, 0xfd]) });
     expect((await offline({ log })).cause).toBe('unknown');
   });
@@ -176,11 +176,11 @@ it.each([
 ])('reads %s', async (_, content) => {
   const { log, evidence } = await fromFiles('log', content);
   expect(log).toMatchObject({ from: TIME, slowSyncs: { count: 1, longestMs: 2_500 } });
-  expect(evidence.join()).not.toContain('Not seen');
+  expect(evidence.join()).not.toContain('Incomplete data');
 });
 
 it.each([LINE.slice(0, -4), LINE.replace('2.5s"}', '120m')])('states no duration for the cut line %s', async (line) => {
-  expect((await fromFiles('log', line)).text).toMatch(/1 WAL sync took over a second\.$/);
+  expect((await fromFiles('log', line)).text).toMatch(/1 WAL fsync on m1 took over 1 s\.$/);
 });
 
 it('takes a tail that starts in the middle of a line', async () => {
@@ -191,7 +191,7 @@ it.each(['etcd-1  | ', 'Mar  4 10:00:09 node-1 k3s[7]: ', `${TIME} `])(
   'sees a panic of etcd after "%s"',
   async (prefix) => {
     const { text } = await fromFiles('log', `${prefix}${zap(0, 'ready')}${prefix}panic: nil map\n`);
-    expect(text).toContain('ended with a fatal error');
+    expect(text).toContain('exited with a fatal error');
   },
 );
 

@@ -115,7 +115,7 @@ const TIMELINES: Record<string, Timeline> = {
   'a warning': logs(event('warning', 1, { text: 'too many open files' })),
   'failed proposals': once({ failedProposals: 7 }),
   'no metrics': always({ metricsError: '/metrics answers 404' }),
-  'a gap': { ...logs(), gaps: [{ text: 'the logs were not read to their end', next: 'Run it again' }] },
+  'a gap': { ...logs(), gaps: [{ text: 'the logs were only partly read', next: 'Run the command again.' }] },
 };
 
 it('words each answer', () => {
@@ -137,8 +137,8 @@ it('gives each cause as a clause without figures or a full stop', () => {
 it('names the members that a pass does not cover', async () => {
   const ids = `etcd_server_id{server_id="${A}"} 1\netcd_network_peer_received_bytes_total{From="${B}"} 9\n`;
   const { text, evidence } = await fromFiles('metrics', ids + histogram({ 1: 1_000 }));
-  expect(text).toMatch(/^Nothing was wrong on m1.log in/);
-  expect(evidence.join()).toContain(`Not seen: member ${B}`);
+  expect(text).toMatch(/^No problems found on m1.log in/);
+  expect(evidence.join()).toContain(`does not cover member ${B}`);
 });
 
 function facts(isGood: boolean, ...endpoints: Partial<EndpointFacts>[]): ClusterFacts {

@@ -72,7 +72,7 @@ it('changes the alerts', async () => {
   const { stdout } = await runCli(['alerts', '--limit', 'walFsyncHealthyP99=20', '--limit=peerRttP99=80']);
   expect(stdout).toMatch(/alert: EtcdDiskSlow\n.* > 0\.02\n/);
   expect(stdout).toMatch(/alert: EtcdNetworkSlow\n.* > 0\.08\n/);
-  expect(stdout).toContain('Source of the limit: --limit peerRttP99=80.');
+  expect(stdout).toContain('Threshold source: --limit peerRttP99=80.');
 });
 
 it('is described with its usual value and unit in docs/diagnose.md', () => {
