@@ -1,4 +1,4 @@
-/** Puts a diagnosis together from the timelines of its sources. */
+/** Builds a diagnosis from the timelines of all sources. */
 import { definedOf } from '../../common/base/defined.ts';
 import { instantMs } from '../../common/base/instant.ts';
 import { caseOf, isWatched, type Case } from '../judge/diagnosis/case.ts';
@@ -22,7 +22,7 @@ import { atText, dayAndTime, present } from '../wording/diagnosis/phrases.ts';
 
 type About = Pick<Diagnosis, 'partial' | 'command' | 'environment'>;
 
-/** `parts` has the timeline of each source. */
+/** `parts` has one timeline per source. */
 export function diagnose(parts: readonly Timeline[], facts: ClusterFacts, about: About, limits: Thresholds): Diagnosis {
   const timeline = mergeTimelines(parts);
   const context = caseOf(timeline, limits);
@@ -53,7 +53,7 @@ export function diagnose(parts: readonly Timeline[], facts: ClusterFacts, about:
   };
 }
 
-/** Only the answer, for a watch without end. */
+/** Returns only the cause and its text, for `--watch`. */
 export function findCause(timeline: Timeline, limits: Thresholds = DEFAULT_THRESHOLDS): Answer {
   const context = caseOf(timeline, limits);
   return wordAnswer(findCauses(context), context);

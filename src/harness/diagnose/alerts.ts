@@ -1,4 +1,4 @@
-/** Alerts for Prometheus, with the limits that the diagnosis uses. */
+/** Prometheus alerts, with the same limits as `diagnose`. */
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../cluster/metrics/names.ts';
 import { LINK_QUANTILE, MAX_HANDSHAKE_ROUND_TRIPS } from '../judge/peer-rtt.ts';
 import { DEFAULT_THRESHOLDS, ETCD_MIXIN, type Limit, type Thresholds } from '../judge/thresholds.ts';
@@ -18,14 +18,14 @@ function p99(metric: string, by = 'job, instance'): string {
   return quantile(0.99, metric, by);
 }
 
-/** Matches the jobs of etcd's own guide, of kube-prometheus-stack (kube-etcd) and of OpenShift, but not etcdmark's. */
+/** Matches the job names used by etcd's monitoring guide, kube-prometheus-stack (kube-etcd) and OpenShift, but not etcdmark's. */
 export const ETCD_JOBS = '(.*[-_/])?etcd([-_/].*)?';
-/** The labels by which one Prometheus tells clusters apart. */
+/** The labels that distinguish clusters within one Prometheus. */
 const CLUSTER = 'cluster, namespace, job';
-/** The first bound of etcd's histogram above its default election timeout. */
+/** The first bucket bound of etcd's fsync histogram above the default election timeout. */
 const STALL_BUCKET_S = 1.024;
 
-/** `jobs` is a regular expression for the scrape jobs of etcd: a member that is down has no metric of its own. */
+/** `jobs` is a regular expression for etcd's scrape jobs. It is needed because a member that is down exports no metrics. */
 export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = ETCD_JOBS): Alert[] {
   const ofEtcd = `{job=~${JSON.stringify(jobs)}}`;
   const { walFsyncHealthyP99, walFsyncCriticalP99, backendCommitP99, peerRttP99, quotaFullShare } = limits;
@@ -52,7 +52,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       source: ETCD_MIXIN,
     },
     {
-      // Service discovery forgets a member whose pod or node is gone. Its peers do not.
+      // Service discovery drops a member whose pod or node is gone, but its peers still report send failures.
       name: 'EtcdPeerUnreachable',
       title: 'Peer send failures per second',
       severity: 'warning',
@@ -141,7 +141,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       severity: 'warning',
       value: `increase(${HISTOGRAMS.walFsync}_bucket{le="+Inf"}[1h]) - ignoring (le) increase(${HISTOGRAMS.walFsync}_bucket{le="${STALL_BUCKET_S}"}[1h])`,
       comparison: '>',
-      // One or more: increase() extrapolates, so it gives fractions.
+      // Fires on one stall or more. increase() extrapolates, so its result is fractional.
       limit: 0.5,
       forMinutes: 0,
       unit: 'short',
@@ -208,7 +208,7 @@ export function alerts(limits: Thresholds = DEFAULT_THRESHOLDS, jobs: string = E
       value: `predict_linear(${IN_USE}[4h], 86400) / ${QUOTA}`,
       comparison: '>',
       limit: 1,
-      // A burst changes one window, a trend both. A small database grows by chance.
+      // A burst affects one window, but a trend affects both. Growth of a small database is noise.
       and: `predict_linear(${IN_USE}[1h], 86400) > ${QUOTA} and ${IN_USE} > 0.5 * ${QUOTA}`,
       forMinutes: 30,
       unit: 'percentunit',

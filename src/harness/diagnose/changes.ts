@@ -1,4 +1,4 @@
-/** What a member shows between two readings, as a timeline holds it. */
+/** Converts consecutive readings of a member into timeline samples. */
 import { definedOf, mapDefined } from '../../common/base/defined.ts';
 import { alarmsIn } from '../cluster/members.ts';
 import { changeBetween, type Reading } from '../cluster/metrics/readings.ts';
@@ -8,7 +8,10 @@ import { formatMs } from '../results/run/index.ts';
 
 type ToSample = (reading: Reading, t: number) => MemberSample;
 
-/** For the readings of one member, in their order. Metrics, status and kernel each count from the last reading that had them. */
+/**
+ * Returns a converter for one member's readings, in order. Metrics, status and kernel counters are each compared with
+ * the last reading that had them.
+ */
 export function liveSamples(metricsUrl: string, kernelAtStart: KernelCounters | undefined): ToSample {
   let withMetrics: Reading | undefined;
   let leader: bigint | undefined;
@@ -38,7 +41,7 @@ export function liveSamples(metricsUrl: string, kernelAtStart: KernelCounters | 
       ...definedOf({ process }),
     };
     if (metricsError === undefined || status === undefined) {
-      // The first answer has no changes yet, but a pause can delay it too.
+      // The first reading has no deltas yet, but its response time can still reveal a stall.
       const changes = sampleBetween(withMetrics ?? reading, reading);
       withMetrics = reading;
       return { ...answered, answerMs, ...changes };
@@ -58,7 +61,7 @@ export function liveSamples(metricsUrl: string, kernelAtStart: KernelCounters | 
 
 function processBetween(before: KernelCounters, after: KernelCounters): NonNullable<MemberSample['process']> {
   const { cpuMs, waitedS, waits, throttledS, writtenBytes, majorFaults } = processGrowth(before, after);
-  // The kernel rounds the times of the machine and of each process to ticks, so their difference can fall.
+  // The kernel rounds host and process times to ticks, so their difference can decrease.
   const growth = (name: 'stoppedS' | 'stolenS' | 'otherProgramsS'): number => Math.max(0, after[name] - before[name]);
   return {
     isStopped: after.isStopped,

@@ -4,7 +4,7 @@ import type { Alert } from '../results/documents.ts';
 const PANEL = { width: 12, height: 8 };
 const DATASOURCE = { type: 'prometheus', uid: '${datasource}' };
 
-/** Shorter than the window of the alerts, because a run lasts seconds or minutes. It needs a scrape interval of at most 15 s. */
+/** Shorter than the alerts' rate window, because a run lasts only seconds or minutes. Requires a scrape interval of at most 15 s. */
 const WINDOW = '30s';
 
 const rate = (counter: string): string => `sum by (workload) (rate(${counter}[${WINDOW}]))`;
@@ -48,7 +48,7 @@ function gridPosition(index: number, top = 0): Record<'x' | 'y' | 'w' | 'h', num
   };
 }
 
-/** A row and its panels, below `panelsAbove` others. */
+/** Builds the etcdmark row and its panels, placed below `panelsAbove` other panels. */
 function liveRow(panelsAbove: number): object[] {
   const top = Math.ceil(panelsAbove / 2) * PANEL.height;
   const gridPos = { x: 0, y: top, w: 2 * PANEL.width, h: 1 };
@@ -69,7 +69,7 @@ function liveRow(panelsAbove: number): object[] {
   return [{ id: panelsAbove + 1, type: 'row', title: 'etcdmark', collapsed: false, gridPos, panels: [] }, ...panels];
 }
 
-/** A dashboard for Grafana with one panel for each figure, and its limits as lines. */
+/** Builds a Grafana dashboard with one panel per metric, and the alert thresholds as lines. */
 export function dashboard(all: readonly Alert[]): object {
   const titles = [...new Set(all.map(({ title }) => title))];
   const etcdPanels = titles.map((title, i) => {

@@ -1,4 +1,4 @@
-/** What is read once about a cluster: certificates, clocks, kinds of objects, and the settings of this machine. */
+/** Reads the facts that are collected once per diagnosis: certificates, clocks, object counts and host settings. */
 import { TLSSocket } from 'node:tls';
 import { ApiError } from '../../common/api/index.ts';
 import type { Clock } from '../../common/base/clock.ts';
@@ -13,10 +13,10 @@ import { hostTree, volumeFacts } from '../host/index.ts';
 import type { ClusterFacts, EndpointFacts, ObjectKind } from '../results/diagnosis/facts.ts';
 import type { MemberInfo } from '../results/diagnosis/schema.ts';
 
-/** A check that takes longer is left out: the cluster may be in trouble. */
+/** A check that takes longer is skipped, because the cluster may be unhealthy. */
 const TIMEOUT_MS = 5_000;
 
-/** Never throws: what cannot be read is absent. */
+/** Never throws. Facts that cannot be read are omitted. */
 export async function readFacts(
   members: readonly MemberInfo[],
   connection: ControlOptions,
@@ -45,7 +45,7 @@ async function endpointFacts(
   return { ...known, ...head, ...definedOf({ acceptsAnybody }) };
 }
 
-/** Whether a client without a certificate reaches etcd; undefined if the member does not answer. */
+/** Whether etcd accepts a client without a certificate. Undefined if the member does not respond. */
 async function answersStrangers(url: string): Promise<boolean | undefined> {
   const tls = url.startsWith('https:') ? { insecureSkipVerify: true } : undefined;
   const stranger = { endpoints: [url], tls, timeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
@@ -58,7 +58,7 @@ async function answersStrangers(url: string): Promise<boolean | undefined> {
   }
 }
 
-/** The server's certificate, which a port that speaks only gRPC shows too, and the clock in its response. */
+/** Reads the certificate's expiry, which even a gRPC-only port reveals, and the server's clock from the Date header. */
 function headOf(
   url: string,
   tls: ControlOptions['tls'],
@@ -77,7 +77,7 @@ function headOf(
     request.once('response', (response) => {
       const { date } = response.headers;
       response.destroy();
-      // The header has whole seconds, cut off.
+      // The Date header is truncated to whole seconds.
       const clockAheadS = date === undefined ? undefined : (Date.parse(date) + 500 - clock.wallMs()) / 1_000;
       resolve(definedOf({ certificateEndsAtMs, clockAheadS }));
     });
@@ -85,7 +85,7 @@ function headOf(
   });
 }
 
-/** The sizes of these many kinds are sampled. */
+/** Object sizes are sampled for this many resource types. */
 const SAMPLED_KINDS = 5;
 const ENCRYPTED = Buffer.from('k8s:enc:');
 
@@ -96,7 +96,7 @@ async function objectFacts(
   try {
     const { prefix } = await findKubernetesPrefix(control, given);
     if (prefix === undefined) return {};
-    // A single key below the prefix is no kind, and its name may be a secret.
+    // A single key under the prefix is not a resource type, and its name may be a secret.
     const kinds = (await countKinds(control, prefix)).filter((kind) => kind.prefix.endsWith('/'));
     if (!areOfKubernetes(kinds.map(({ name }) => name))) return {};
     const sized: ObjectKind[] = [];
@@ -110,7 +110,7 @@ async function objectFacts(
   }
 }
 
-/** Looks at the first bytes of one Secret, which are not kept. Source: kube-apiserver writes `k8s:enc:` before encrypted data. */
+/** Checks the first bytes of one Secret, then discards them. Source: kube-apiserver prefixes encrypted data with `k8s:enc:`. */
 async function areSecretsEncrypted(control: ControlClient, kinds: readonly Kind[]): Promise<boolean | undefined> {
   const secrets = kinds.find(({ name }) => name === 'secrets');
   if (secrets === undefined) return undefined;

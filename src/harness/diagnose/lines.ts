@@ -1,4 +1,4 @@
-/** Reads log files line by line, however large they are and however they were saved. */
+/** Streams files line by line, at any size, gzipped or not, in UTF-8 or UTF-16. */
 import { createReadStream, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { addAbortSignal, pipeline, type Readable } from 'node:stream';
@@ -7,19 +7,19 @@ import { createGunzip } from 'node:zlib';
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { encodingOf } from '../../common/platform/user-file.ts';
 
-/** The rest of a longer line is dropped. etcd logs no values, so its lines are far shorter. */
+/** Longer lines are truncated. etcd does not log values, so its lines are far shorter. */
 export const LONGEST_LINE = 1 << 20;
 
 export const HIDDEN = /(^|[/\\])\./;
 
 export interface InputFile {
-  /** `-` is the standard input. */
+  /** `-` means stdin. */
   readonly path: string;
-  /** For a file that is not on a disk. */
+  /** Opens a file that is not on disk, such as an archive entry. */
   readonly open?: () => Readable;
 }
 
-/** The file itself, or all files below a folder but hidden ones. */
+/** Lists the path itself if it is a file, or else all non-hidden files under it. */
 export function filesAt(path: string, flag: string): string[] {
   try {
     if (path === '-' || !statSync(path).isDirectory()) return [path];
@@ -36,11 +36,11 @@ export function filesAt(path: string, flag: string): string[] {
 
 interface LineOptions {
   readonly onBytes?: (readBytes: number) => void;
-  /** Gets the start of the file, after gzip was removed. If it returns false, there are no lines. */
+  /** Receives the start of the file, after gunzip. If it returns false, the file yields no lines. */
   readonly accepts?: (head: Buffer) => boolean;
 }
 
-/** Yields some lines at a time. Ends early if `signal` aborts. */
+/** Yields lines in batches. Stops early if `signal` aborts. */
 export async function* linesOf(
   { path, open }: InputFile,
   flag: string,
@@ -79,13 +79,13 @@ export async function* linesOf(
 }
 
 function decoderFor(encoding: string): (chunk: Buffer) => string {
-  // Several times faster than a TextDecoder that streams.
+  // StringDecoder is several times faster than a streaming TextDecoder.
   const utf8 = new StringDecoder();
   const other = new TextDecoder(encoding);
   return encoding === 'utf-8' ? (chunk) => utf8.write(chunk) : (chunk) => other.decode(chunk, { stream: true });
 }
 
-/** At least the first two bytes, and the whole stream. */
+/** Returns at least the first two bytes, together with the complete stream. */
 async function peek(stream: AsyncIterable<Buffer>): Promise<[Buffer, AsyncIterable<Buffer>]> {
   const iterator = stream[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);

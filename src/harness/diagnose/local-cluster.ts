@@ -1,4 +1,4 @@
-/** Finds the endpoint and the certificates of the etcd on a control-plane node, so that nobody has to type them. */
+/** Finds etcd's endpoint and certificates on a control-plane node, so that users need no flags. */
 import type { ConnectionSettings } from '../cluster/control/index.ts';
 import { membersInDirectory } from '../cluster/stored-members.ts';
 import { DISTRIBUTIONS } from '../host/distributions.ts';
@@ -6,12 +6,12 @@ import type { Tree } from '../host/index.ts';
 import { localInstallations } from '../host/installation.ts';
 
 export interface LocalCluster {
-  /** Who installed it, or the process. */
+  /** The distribution that installed etcd, or else the process ID. */
   readonly name: string;
   readonly settings: Pick<ConnectionSettings, 'endpoints' | 'caCert' | 'cert' | 'key'>;
 }
 
-/** Undefined if there is none. */
+/** Returns undefined if this host has no etcd. */
 export function findLocalCluster(tree: Tree, readEndpoints = endpointsInData): LocalCluster | undefined {
   const found = localInstallations(tree).find(({ clientUrls }) => clientUrls.length > 0);
   if (found === undefined) return undefined;
@@ -24,7 +24,7 @@ export function findLocalCluster(tree: Tree, readEndpoints = endpointsInData): L
   };
 }
 
-/** If the member of this machine does not run, its data still tells where the others are. */
+/** If the local member is down, its data directory still lists the other members. */
 function endpointsInData(dataDirectory: string): string[] {
   return membersInDirectory(dataDirectory).flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
 }

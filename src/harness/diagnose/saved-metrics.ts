@@ -1,4 +1,4 @@
-/** Turns saved answers of /metrics, or a few pasted lines of them, into a timeline. */
+/** Builds a timeline from saved /metrics output, complete or partial. */
 import { basename } from 'node:path';
 import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
@@ -16,7 +16,7 @@ import { countOf } from '../results/run/index.ts';
 import { sampleBetween } from './changes.ts';
 import { filesAt, linesOf } from './lines.ts';
 
-/** Go collects garbage at least every two minutes, so this tells about when the metrics were saved. */
+/** Go runs a GC at least every two minutes, so this metric approximates when the file was saved. */
 const SAVED_AT = 'go_memstats_last_gc_time_seconds';
 const NAMES = [
   ...Object.values({ ...COUNTERS, ...GAUGES }),
@@ -31,7 +31,7 @@ interface Saved {
   readonly reading: Reading;
 }
 
-/** Throws UsageError for a file without metrics of etcd, or with damaged ones. */
+/** Throws UsageError if a file has no etcd metrics, or malformed ones. */
 export async function readSavedMetrics(
   paths: readonly string[],
   nowMs: number,
@@ -66,7 +66,7 @@ export async function readSavedMetrics(
       ...(before === undefined ? { source: 'saved' } : { source: 'saved-again', ...definedOf({ leaderChanges }) }),
       member: member.name,
       t: 0,
-      // A shorter time is too inexact for a rate.
+      // Over a shorter interval, the approximate save times are too imprecise for a rate.
       seconds: seconds > 240 ? seconds : 0,
       answerMs: 0,
     };
@@ -84,7 +84,7 @@ export async function readSavedMetrics(
   };
 }
 
-/** A file holds several answers if a series comes again, or if its series have the label `instance`. */
+/** Splits a file into scrapes. A file has several if a series repeats, or if its series have an `instance` label. */
 async function answersIn(
   file: string,
   signal: AbortSignal,
@@ -103,7 +103,7 @@ async function answersIn(
         series,
         labels: { instance = '' },
       } = sample;
-      // A series that only a later answer has belongs to that one.
+      // A series that first appears in a later scrape belongs to that scrape.
       const round = Math.max((seen.get(series) ?? 0) + 1, seen.get(`@${instance}`) ?? 1);
       seen.set(series, round).set(`@${instance}`, round);
       const key = `${instance} ${round}`;
@@ -113,7 +113,7 @@ async function answersIn(
   }
   signal.throwIfAborted();
   const ofEtcd = [...answers.values()].filter((samples) => samples.some(({ name }) => name.startsWith('etcd_')));
-  // The buckets show whether a count is whole.
+  // A truncated count needs no warning, because it is checked against the buckets.
   const openLine = /^\w+_count\b/.test(reader.openLine ?? '') ? undefined : reader.openLine;
   if (ofEtcd.length > 0) return { answers: ofEtcd, openLine };
   if (otherTool !== undefined) throw new UsageError(`--metrics ${file} ${otherTool}`);
@@ -132,7 +132,7 @@ function savedOf(samples: readonly NamedSample[], name: string, file: string): S
   return { name: samples[0]!.labels['instance'] || name, id: find(SERVER_ID)?.labels['server_id'], reading };
 }
 
-/** People leave out the count or the last buckets. Without both, nobody knows how many were slower. */
+/** Pasted histograms often lack the count or the last buckets. If both are missing, the number of slow samples is unknown. */
 function assertComplete({ bounds, count }: Buckets, metric: string, file: string): void {
   const last = bounds.at(-1);
   if (last?.leS !== Infinity) throw damaged(file, `${metric} has neither an le="+Inf" bucket nor a _count`);

@@ -1,4 +1,4 @@
-/** Turns what a Prometheus has stored into a timeline. */
+/** Builds a timeline from Prometheus data. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { History, MemberHistory } from '../cluster/metrics/history.ts';
 import { median } from '../judge/diagnosis/case.ts';
@@ -8,14 +8,14 @@ import { formatSeconds } from '../results/run/index.ts';
 import { unseenPeers } from '../judge/diagnosis/without-cause.ts';
 import { sampleBetween } from './changes.ts';
 
-/** A scrape that fails sooner was refused: nobody sets a timeout of under a second. */
+/** A scrape that fails faster than this was refused, because scrape timeouts are not set below 1 s. */
 const TIMED_OUT_MS = 900;
-/** Prometheus itself takes a series for gone after five minutes. */
+/** Prometheus itself treats a series as stale after five minutes. */
 const LOOKBACK_S = 300;
 
 export function timelineOfHistory(history: History): Timeline {
   const { members, toMs, warnings } = history;
-  // The answer must not speak of the time before Prometheus knew the cluster.
+  // The diagnosis must not cover the time before Prometheus first scraped the cluster.
   const firsts = members.flatMap(({ readings, scrapes }) => [readings[0]?.atMs ?? toMs, scrapes[0]?.atMs ?? toMs]);
   const startMs = Math.floor(Math.min(...firsts));
   const secondOf = (ms: number): number => (ms - startMs) / 1_000;
@@ -57,7 +57,7 @@ function samplesOf({ name, readings, scrapes }: MemberHistory, secondOf: (ms: nu
   });
 }
 
-/** One event for each row of scrapes that failed. */
+/** Creates one event for each run of consecutive failed scrapes. */
 function failedScrapes({ name, scrapes }: MemberHistory, secondOf: (ms: number) => number): MemberEvent[] {
   const events: MemberEvent[] = [];
   for (const [i, { atMs, isUp, tookMs }] of scrapes.entries()) {
@@ -78,7 +78,7 @@ function failedScrapes({ name, scrapes }: MemberHistory, secondOf: (ms: number) 
   return events;
 }
 
-/** Counters cover a hole in the middle, but not one at the end. */
+/** Counters bridge a gap in the middle of the range, but not one at the end. */
 function missingEnd({ name, readings }: MemberHistory, { toMs, stepS }: History): Gap[] {
   if (readings.length < 2)
     return [{ text: `Prometheus has fewer than two scrapes of ${name}`, next: 'Increase --since.' }];
@@ -92,7 +92,7 @@ function missingEnd({ name, readings }: MemberHistory, { toMs, stepS }: History)
   ];
 }
 
-/** Members measure round trips to all others, also to one that is down. */
+/** Members report the RTT to all peers, including peers that are down, which reveals members that Prometheus lacks. */
 function missingMembers({ members }: History, samples: readonly MemberSample[]): Gap[] {
   const missing = unseenPeers({ members, samples });
   if (missing.length === 0) return [];

@@ -1,4 +1,4 @@
-/** Reads every member once a second, and this machine, without writing anything. */
+/** Samples every member and this host once per second. Read-only. */
 import type { Clock } from '../../common/base/clock.ts';
 import { pause } from '../../common/platform/clock.ts';
 import { connectControl, type ControlOptions } from '../cluster/control/index.ts';
@@ -11,26 +11,26 @@ import { watchMachine } from '../host/machine.ts';
 import { READ_TIMEOUT_MS, type MemberSample, type Timeline } from '../results/diagnosis/timeline.ts';
 import { liveSamples } from './changes.ts';
 
-/** Longer than the pauses and elections that a diagnosis looks for. */
+/** Longer than the stalls and elections that a diagnosis looks for. */
 const ANSWER_TIMEOUT_MS = 10_000;
-/** Members are read at different instants. */
+/** Extra retention, because members are sampled at slightly different times. */
 const KEEP_MARGIN_S = 5;
-/** Below all keys that anybody uses. */
+/** A key that sorts before all real keys. */
 const NO_KEY = '\0';
 
 export interface WatchOptions {
   readonly connection: ControlOptions;
   readonly durationS: number;
   readonly clock: Clock;
-  /** Forgets what is older, for a watch without an end. */
+  /** Discards older samples, so that an endless watch uses bounded memory. */
   readonly keepS?: number;
-  /** Ends the watch early. What was read until then counts. */
+  /** Ends the watch early. The samples taken so far are still used. */
   readonly signal: AbortSignal;
-  /** Called every second with all that was read until now. */
+  /** Called every second with the timeline so far. */
   readonly onSecond?: (timeline: Timeline) => void;
 }
 
-/** Resolves when the time is over. Throws OperationError if no member answers at the start. */
+/** Resolves after `durationS`. Throws OperationError if no member responds at the start. */
 export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   const { connection, durationS, keepS = Infinity, clock, signal, onSecond } = options;
   const tree = hostTree();
@@ -56,7 +56,7 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
     tls: connection.tls,
     key: NO_KEY,
     ping: 'status',
-    // Without a leader the read hangs, and must not hide a pause from the metrics.
+    // Without a leader the read hangs, which must not delay the scrape that would reveal a stall.
     asksMetricsLast: false,
     callTimeoutMs: READ_TIMEOUT_MS,
     metricsTimeoutMs: ANSWER_TIMEOUT_MS,
@@ -83,7 +83,7 @@ export async function watchCluster(options: WatchOptions): Promise<Timeline> {
   }
 }
 
-/** The last part of a timeline, as if the watch had begun with it. */
+/** Returns the last `seconds` of a timeline, with times relative to the new start. */
 export function lastSeconds(timeline: Timeline, seconds: number): Timeline {
   const from = timeline.durationS - seconds;
   if (from <= 0) return timeline;

@@ -4,26 +4,29 @@
  */
 import { type Buckets, quantileMs, quantileOverMs } from '../results/run/buckets.ts';
 
-/** The link is the quicker half. This quantile is the p90 of that half, and stays in it if the two probes differ by a few samples. */
+/**
+ * The faster half of the samples measures the link. This quantile is that half's p90, and stays in it if the probe
+ * counts differ slightly.
+ */
 export const LINK_QUANTILE = 0.45;
 
 /**
- * A new connection takes up to four round trips: one for TCP, two for TLS 1.2, and the request. Assumed: a healthy one takes less than
- * twice as long as that would on the slowest allowed link.
+ * A new connection takes up to four round trips: one for TCP, two for TLS 1.2, and one for the request. Assumed: a
+ * healthy connection takes less than twice that on the slowest allowed link.
  */
 export const MAX_HANDSHAKE_ROUND_TRIPS = 8;
 
-/** Rounds down to a whole sample, so that a few samples also give one of the quicker half. */
+/** Rounds down to a whole sample, so that the result is in the faster half even with few samples. */
 export function linkQuantile({ count }: Buckets): number {
   return (Math.max(1, Math.floor(LINK_QUANTILE * count)) - 0.5) / Math.max(1, count);
 }
 
-/** A lower bound of the link's round trip. */
+/** A lower bound for the link's RTT. */
 export function linkRttOverMs(times: Buckets): number {
   return quantileOverMs(times, linkQuantile(times));
 }
 
-/** An estimate of the link's round trip. The mean can only be too high, and is exact if a server has no second probe. */
+/** Estimates the link's RTT. The mean is an upper bound, and is exact if the server has no second probe. */
 export function linkRttMs(times: Buckets): number {
   const meanMs = (1_000 * times.sumS) / times.count;
   // Pasted metrics can lack the sum.

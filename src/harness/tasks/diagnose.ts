@@ -1,4 +1,4 @@
-/** Names what makes or made a cluster slow or change its leader, only by reading. */
+/** Finds out why a cluster is or was slow, or changed its leader. Read-only. */
 import { OperationError, UsageError } from '../../common/base/errors.ts';
 import { controlOptions } from '../cluster/control/index.ts';
 import { StandInError } from '../cluster/stand-in.ts';
@@ -85,7 +85,7 @@ function emptyTimeline(nowMs: number): Timeline {
   return { startedAt: new Date(nowMs).toISOString(), durationS: 0, members: [], samples: [], machine: [] };
 }
 
-/** The timelines of logs, Prometheus and saved metrics: in the order of how well they name the members. */
+/** Reads logs, Prometheus and saved metrics. The order matters: earlier sources have better member names. */
 async function readPast(args: DiagnoseArguments, context: TaskContext, reading: Step): Promise<Timeline[]> {
   const { log, metrics, prometheus, sinceS, untilMs } = args;
   const { clock, signal, progress } = context;
@@ -101,11 +101,11 @@ async function readPast(args: DiagnoseArguments, context: TaskContext, reading: 
   const period = { fromMs: (untilMs ?? nowMs) - (sinceS ?? Infinity) * 1_000, toMs: untilMs ?? Infinity };
   const startMs = clock.nowMs();
   const onProgress = (readShare: number): void => {
-    // Not before the first bytes: the program that writes to the pipe may ask for a password.
+    // Show no progress before the first bytes arrive, because the program feeding the pipe may prompt for a password.
     progress.begin(reading);
     progress.update(progressByShare(reading.phase, (clock.nowMs() - startMs) / 1_000, readShare));
   };
-  // A log is empty after each rotation, and the running cluster can still answer.
+  // A log is empty right after rotation, and the live cluster can still be diagnosed.
   const onEmpty = args.offline
     ? undefined
     : (file: string): void => progress.note(`--log ${file} is empty and was skipped`);
@@ -113,10 +113,10 @@ async function readPast(args: DiagnoseArguments, context: TaskContext, reading: 
   return [logs, history && timelineOfHistory(history), saved].filter((part) => part !== undefined);
 }
 
-/** A cause must last this long. The first seconds of a watch, or of a trouble, can look like something else. */
+/** A cause must persist this long to be reported. The first seconds of a watch or an incident can be misleading. */
 const SETTLED_S = 3;
 
-/** Tells whenever the cause changes, until the signal aborts. */
+/** Calls `onChange` whenever the cause changes, until the signal aborts. */
 export async function watchCauses(
   args: DiagnoseArguments,
   context: TaskContext,

@@ -1,4 +1,4 @@
-/** Options that say which Prometheus to read, and about which cluster and time. */
+/** The options that select a Prometheus server, a cluster and a time range. */
 import { unescape } from 'node:querystring';
 import { UsageError } from '../../common/base/errors.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
@@ -15,7 +15,7 @@ const address: Kind<URL> = {
   },
 };
 
-/** In ms since 1970. */
+/** Parses a time into Unix time in ms. */
 const instant: Kind<number> = {
   placeholder: 'TIME',
   parse: (typed, flag) => {
@@ -27,7 +27,10 @@ const instant: Kind<number> = {
   },
 };
 
-/** Written anew from its parts, so that it cannot change the query around it. The shell often takes the quotes away. */
+/**
+ * Rebuilds the selector from its parsed parts, so that it cannot alter the enclosing query. Quotes are optional,
+ * because shells often strip them.
+ */
 const labelSelector: Kind<string> = {
   placeholder: 'LABELS',
   parse: (typed, flag) => {
@@ -41,7 +44,7 @@ const labelSelector: Kind<string> = {
   },
 };
 
-/** Also `NAME: VALUE`, as for curl. The error does not repeat the text, because it may be a secret. */
+/** Also accepts curl's `NAME: VALUE`. The error does not echo the input, which may be a secret. */
 const header: Kind<readonly [name: string, value: string]> = {
   placeholder: 'NAME=VALUE',
   parse: (typed, flag) => {
@@ -66,7 +69,7 @@ export const PROMETHEUS_OPTIONS = grouped('Prometheus', {
 
 type PrometheusArguments = Values<typeof PROMETHEUS_OPTIONS>;
 
-/** Undefined without --prometheus. */
+/** Returns undefined without --prometheus. */
 export async function historyOf(
   args: PrometheusArguments,
   { clock, signal, progress }: TaskContext,
@@ -86,7 +89,7 @@ export async function historyOf(
     return undefined;
   }
   const server = {
-    // People copy the address from their browser.
+    // Strip UI and API paths, because users copy the URL from their browser.
     url: prometheus.origin + prometheus.pathname.replace(/(\/(graph|query|vmui|api\/v1(\/\w+)?))?\/?$/, ''),
     headers: headersOf(args, prometheus),
     tls: ca === undefined ? undefined : { ca: Buffer.from(readUserText(ca, '--prometheus-cacert')) },

@@ -1,4 +1,4 @@
-/** `etcdmark alerts`: Prometheus rules and a Grafana dashboard with the limits that etcdmark uses. */
+/** `etcdmark alerts`: prints Prometheus rules or a Grafana dashboard with etcdmark's limits. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { alerts } from '../../diagnose/alerts.ts';
@@ -11,7 +11,7 @@ import { limitOption } from '../../tasks/limit-option.ts';
 import { listOption, oneOf, option, type Kind } from '../../tasks/options.ts';
 import { SUMMARIES } from '../summaries.ts';
 
-/** Prometheus refuses a whole rule file for one wrong expression. */
+/** Validates the pattern, because Prometheus rejects a whole rule file if one expression is invalid. */
 const pattern: Kind<string> = {
   placeholder: 'REGEX',
   parse: (value, flag) => {

@@ -1,4 +1,4 @@
-/** `etcdmark diagnose`: names what makes a running cluster slow or change its leader, only by reading. */
+/** `etcdmark diagnose`: finds out why a cluster is slow or changes its leader. Read-only. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { answered, renderText } from '../../report/index.ts';
@@ -30,7 +30,7 @@ export const diagnoseCommand = defineCommand({
     const [ofPast] = givenFlags(DIAGNOSE_OPTIONS, args, 'log', 'metrics', 'prometheus', 'offline', 'sinceS', 'untilMs');
     const flag = args.report === undefined ? ofPast : '--report';
     if (args.watch && flag) throw new UsageError(`--watch and ${flag} cannot be combined: remove one of them`);
-    // A member on this machine would wait for a processor while its metrics are read.
+    // Otherwise a member on this host would compete for CPU with the parsing of its own metrics.
     context.lowerPriority?.();
     if (args.watch) {
       await watchCauses(args, context, (change) => {

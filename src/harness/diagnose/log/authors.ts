@@ -1,14 +1,14 @@
-/** Tells the lines of etcd from those of other programs, which use zap and capnslog too. Source: etcd 3.4 to 3.7. */
+/** Distinguishes etcd's log lines from those of other programs that use zap or capnslog. Source: etcd 3.4 to 3.7. */
 import type { Entry } from './formats.ts';
 
-/** Packages that only etcd has. Its Raft library and its client both have a folder `v3@VERSION`. */
+/** Packages that only etcd has. etcd's Raft library and its client both have a `v3@VERSION` directory. */
 const OWN =
   /^(?:etcd(?:server|main|http|mark)|embed|rafthttp|raft|mvcc|wal|v[23](?:rpc|compactor|alarm|discovery|http|auth|stats)|traceutil|snap)(?:\/|$)|^(?:raft|v3)@[^/]+\/(?:raft|node|log|log_unstable)\.go|^membership\/cluster\.go/;
-/** Its packages with names that other programs use too. */
+/** etcd packages whose names other programs also use. */
 const SHARED =
   /^(?:api|apply|auth|backend|bbolt@[^/]+|cindex|compactor|config|discovery|fileutil|flags|grpc\w*|http|lease|membership|netutil|notify|osutil|pkg|read|runtime|schedule|schema|storage|transport|txn|v3@[^/]+|verify|version|wait|zapgrpc)(?:\/|$)/;
 
-/** `maybe` is etcd if etcd writes to the same stream. */
+/** A `maybe` line counts as etcd's if etcd writes to the same stream. */
 export type Author = 'etcd' | 'maybe' | 'other';
 
 export function authorOf({ format, source, fields }: Entry, program: string | undefined): Author {

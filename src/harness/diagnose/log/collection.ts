@@ -1,4 +1,4 @@
-/** What all logs together have shown so far. */
+/** Accumulates the events of all log files. */
 import type { Period } from '../../cluster/metrics/history.ts';
 import type { Happening } from '../../results/diagnosis/events.ts';
 import type { Entry } from './formats.ts';
@@ -8,23 +8,23 @@ import { Tally, type Counted } from './tally.ts';
 import { inYearOf } from './times.ts';
 import { Writers, type Whence, type Writer } from './writers.ts';
 
-/** Stands for the time of the lines before the first that has one. */
+/** Placeholder time for lines that precede the first timestamp. */
 export const UNDATED_MS = 0;
 
-/** A line that is of etcd or about it. */
+/** A line written by etcd or about etcd. */
 export interface Line {
   readonly entry: Entry;
   readonly happening: Happening | undefined;
   readonly whence: Whence;
   readonly atMs: number;
-  /** Otherwise it has the time of a line above it. */
+  /** False if the line inherits the time of an earlier line. */
   readonly isStamped: boolean;
 }
 
-/** Another program's reports in one file. Which member they are about is known only after all files. */
+/** The source of another program's reports in one file. The member they refer to is resolved after all files are read. */
 interface Reporter {
   readonly whence: Whence;
-  /** Its stamps have no year and no zone. */
+  /** The timestamps have no year and no time zone. */
   readonly isRough: boolean;
 }
 
@@ -34,16 +34,16 @@ interface Span {
   toMs: number;
 }
 
-/** Further ones count as the last, so that the tally stays bounded. */
+/** Additional reporters are merged into the last one, to keep memory bounded. */
 const MOST_REPORTERS = 500;
 
 export class Collection {
   readonly writers = new Writers();
-  /** Of etcd, each once. */
+  /** The number of distinct etcd lines. */
   lines = 0;
   fromMs = Infinity;
   toMs = -Infinity;
-  /** From the first to the last line of each member in each file. */
+  /** The time range of each member's lines in each file. */
   readonly spans: Span[] = [];
   readonly #openSpans = new Map<Writer, Span & { readonly file: string }>();
   readonly #period: Period;
@@ -52,14 +52,14 @@ export class Collection {
   readonly #own = new Tally();
   readonly #reports = new Tally();
   readonly #reporters = new Map<string, Reporter & { readonly index: number }>();
-  /** The hosts that wait for an etcd, or have one ready. */
+  /** Hosts that wait for etcd or report it as ready. */
   readonly #servers = new Set<string>();
 
   constructor(period: Period) {
     this.#period = period;
   }
 
-  /** Undefined if the line is of another time. */
+  /** Adds a line from etcd. Returns undefined if the line is outside the time range. */
   addOwn(line: Line): { writer: Writer; isNew: boolean } | undefined {
     const { entry, happening, whence, atMs } = line;
     if (!this.#isInPeriod(atMs)) return undefined;
@@ -80,7 +80,7 @@ export class Collection {
   addReport(line: Line & { readonly happening: Happening }, isRough: boolean): void {
     const { whence, atMs, happening } = line;
     const { wait } = happening;
-    // Servers that start together log the same in the same second.
+    // Servers that start together log identical lines in the same second.
     const entry = wait
       ? { ...line.entry, message: `${wait.host} ${happening.kind} ${line.entry.message}` }
       : line.entry;
@@ -94,25 +94,25 @@ export class Collection {
     this.#reports.add(reporter?.index ?? 0, atMs, happening);
   }
 
-  /** The log of a writer begins during a start. */
+  /** Records that a writer's log begins in the middle of a startup. */
   addStarting(writer: Writer, atMs: number): void {
     this.#own.add(writer.index, atMs, { kind: 'starting' });
   }
 
-  /** The last line of a writer in a file. A journal can go on without it, until `journalEndMs`. */
+  /** Records a writer's last line in a file. A journal can continue after that line, until `journalEndMs`. */
   addEnd(writer: Writer, atMs: number, journalEndMs = atMs): void {
     const ms = Math.max(0, Math.min(journalEndMs, this.#period.toMs) - atMs);
     this.#own.add(writer.index, atMs, { kind: 'log-end', ms });
   }
 
-  /** Call it once, after the last line. */
+  /** Call once, after the last line. */
   finish(): Counted[] {
     const [reporters, { toMs: nearMs }] = [[...this.#reporters.values()], this];
     const reports = this.#reports.all().flatMap((counted): Counted[] => {
       const { whence, isRough } = reporters[counted.writer]!;
-      // In an unknown zone, a start or a stop would be hours beside etcd's own.
+      // With an unknown time zone, a start or stop could be hours away from etcd's own record of it.
       if (isRough && ['stop', 'unit-start'].includes(counted.longest.kind)) return [];
-      // An agent waits too, but has no etcd.
+      // A k3s or RKE2 agent also logs waits, but runs no etcd.
       const host = counted.longest.wait?.host;
       if (host !== undefined && !this.#servers.has(host) && !this.writers.has(host)) return [];
       const placed = (ms: number): number => (isRough && nearMs > 0 ? inYearOf(ms, nearMs) : ms);
@@ -148,7 +148,7 @@ export class Collection {
   }
 }
 
-/** Without a time or a duration, equal lines can be different events. */
+/** Finds the writer of an earlier duplicate. Without a timestamp or a duration, identical lines can be separate events. */
 function firstWriterOf(
   seen: SeenLines,
   { entry, happening, atMs, isStamped }: Line,

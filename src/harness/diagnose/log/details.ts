@@ -1,4 +1,4 @@
-/** What the text of an event tells besides its kind. Source: the messages of etcd 3.4 to 3.7, of Go and of systemd. */
+/** Extracts details from an event's text. Source: the messages of etcd 3.4 to 3.7, Go and systemd. */
 import type { Detail, Happening } from '../../results/diagnosis/events.ts';
 
 const PATTERNS: Readonly<Record<Detail, RegExp>> = {

@@ -1,4 +1,4 @@
-/** Reads the named values of a line: JSON, logfmt or a row of a table. */
+/** Parses the fields of a JSON, logfmt or CSV line. */
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -6,7 +6,7 @@ export function textOf(value: unknown): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
-/** The first of these that is a text and not empty. */
+/** Returns the first of the named fields that is a non-empty string. */
 export function firstText(fields: Fields, names: readonly string[]): string | undefined {
   for (const name of names) {
     const value = fields[name];
@@ -15,9 +15,9 @@ export function firstText(fields: Fields, names: readonly string[]): string | un
   return undefined;
 }
 
-/** `json` starts with a brace. */
+/** `json` must start with a brace. */
 export function objectOf(json: string): Fields | undefined {
-  // A failed parse costs as much as twenty good ones.
+  // A failed parse costs as much as 20 successful ones.
   if (!json.endsWith('}')) return undefined;
   try {
     return JSON.parse(json) as Fields;
@@ -26,14 +26,14 @@ export function objectOf(json: string): Fields | undefined {
   }
 }
 
-/** A pager cuts lines at the edge of the terminal. A cut figure is left out, because `120ms` can become `120m`. */
+/** Recovers the fields of a line that a pager truncated. A truncated value is dropped, because `120ms` can become `120m`. */
 export function fieldsLeftIn(line: string): Fields {
   const pairs = [...line.slice(0, 4_000).matchAll(/"([\w -]{1,40})": ?"((?:[^"\\]|\\.)*)("?)/g)];
   const whole = pairs.filter(([, name, , end]) => end !== '' || name === 'msg' || name === 'error');
   return Object.fromEntries(whole.map(([, name, value]) => [name!, value]));
 }
 
-/** The content of a string of Go or JSON, up to its closing quote if it has one. */
+/** Unescapes a Go or JSON string, up to its closing quote if it has one. */
 export function unquoted(text: string): string {
   const escapes: Readonly<Record<string, string>> = { t: '\t', n: ' ', r: ' ' };
   let end = text.indexOf('"');
@@ -47,16 +47,16 @@ function isEscaped(text: string, at: number): boolean {
   return (at - before) % 2 === 1;
 }
 
-/** k0s passes on at most 16 KiB at a time, and quoting can double that. */
+/** k0s forwards at most 16 KiB at a time, and quoting can double that. */
 const LONGEST_PAIRS = 40_000;
 
-/** `time="…" level=info msg="…"`. */
+/** Parses a logfmt line such as `time="…" level=info msg="…"`. */
 export function logfmtOf(line: string): Fields {
   const pairs = line.slice(0, LONGEST_PAIRS).matchAll(/(?:^| )([\w.@-]{1,40})=(?:"((?:[^"\\]|\\.)*)"?|(\S*))/g);
   return Object.fromEntries([...pairs].map(([, name, quoted, plain]) => [name!, plain ?? unquoted(quoted!)]));
 }
 
-/** The cells of one row of CSV. A cell that goes on in the next line ends with this one. */
+/** Splits a CSV row into cells. A cell that continues on the next line is cut off at the end of this one. */
 export function cellsOf(row: string, separator: string): string[] {
   const cells: string[] = [];
   for (let at = 0; at <= row.length;) {

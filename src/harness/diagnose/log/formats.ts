@@ -1,18 +1,18 @@
-/** Reads what a program wrote: zap as JSON or console, capnslog, or other text. */
+/** Parses a log line as zap (JSON or console), capnslog or plain text. */
 import { fieldsLeftIn, objectOf, textOf, type Fields } from './fields.ts';
 import { timeOf } from './times.ts';
 import type { Unwrapped } from './wrappers.ts';
 
 export interface Entry {
-  /** `bare` has no sign of who wrote it. etcd's server never writes a `foreign` line. */
+  /** A `bare` line has no sign of its author. A `foreign` line is never from the etcd server. */
   readonly format: 'zap' | 'capnslog' | 'bare' | 'foreign';
   readonly message: string;
   readonly fields: Fields;
   /** zap's caller, or the package that capnslog names. */
   readonly source?: string | undefined;
-  /** Its first letter, in lower case. The journal shows capnslog without it. */
+  /** The first letter of the level, in lower case. capnslog lines in the journal have no level. */
   readonly level?: string | undefined;
-  /** Since 1970. */
+  /** Unix time. */
   readonly atMs?: number | undefined;
   readonly isDamaged?: boolean;
 }
@@ -20,7 +20,7 @@ export interface Entry {
 const ZAP_JSON = /\{ ?"(?:level|ts|caller|msg)": ?/;
 const ZAP_CONSOLE = /[\dZ]\s{1,8}(debug|info|warn|error|dpanic|panic|fatal)\s+(?:([\w.-]+)\s+)?(\S+\.go:\d+)\s+/i;
 const CAPNSLOG = /(?:^|\d )([CEWNIDT]) \| (?:([\w/.-]+): )?|raft ?\d{4}\/\S+ \S+ ([A-Z])[A-Z]+: /;
-/** klog, logrus on a terminal, the kernel, gRPC's own log, and the notes of journalctl and Markdown. */
+/** Matches klog, logrus on a terminal, kernel messages, journalctl notices and Markdown fences. */
 const FOREIGN = /^(?:[IWEF]\d{4} \d\d:|[A-Z]{4}\[\d|\[ *\+?\d+\.\d+\] |-- |```)/;
 const GRPC = /(?:^| )(?:(?:WARNING|INFO): [\d[]|\[WARNING\])/;
 
@@ -54,22 +54,22 @@ export function entryOf({ text, fields, atMs, program }: Unwrapped): Entry {
     return {
       format: 'capnslog',
       message: text.slice(start),
-      // Its microseconds tell apart the equal lines of members that start together.
+      // The microseconds distinguish identical lines from members that start together.
       fields: { ts: head.slice(0, capnslog.index + 1) },
       source: raftLevel === undefined ? source : 'raft',
       level: (level ?? raftLevel)?.toLowerCase(),
-      // Its own stamp is local time without a zone.
+      // capnslog's own timestamp is local time without a zone.
       atMs: atMs ?? timeOf(head.slice(0, start)),
       isDamaged: isGarbled(text),
     };
   }
   if (GRPC.test(head)) return { format: 'foreign', message: text, fields: {}, atMs };
-  // k0s gives its own level to every line that it passes on.
+  // k0s adds its own level to every line that it forwards.
   const isPassedOn = fields !== undefined && 'stream' in fields;
   if (fields !== undefined && !isPassedOn) return zapEntry(text, fields, atMs);
   const left = /"(?:msg|caller|level)\\?":/.test(head) ? fieldsLeftIn(text) : undefined;
   return {
-    // capnslog writes into the journal without its prefix.
+    // capnslog omits its prefix when it writes to the journal.
     format: program === 'etcd' && left === undefined && !isPassedOn ? 'capnslog' : 'bare',
     message: textOf(left?.['msg']) ?? text,
     fields: left ?? {},
@@ -79,7 +79,7 @@ export function entryOf({ text, fields, atMs, program }: Unwrapped): Entry {
 }
 
 function zapEntry(message: string | undefined, fields: Fields, collectedMs: number | undefined): Entry {
-  // kube-apiserver and k3s log their own failed requests with etcd's client.
+  // kube-apiserver and k3s log their own failed requests through etcd's client library.
   const isClient = fields['logger'] === 'etcd-client' || message === 'retrying of unary invoker failed';
   const level = textOf(fields['level'])?.[0]?.toLowerCase();
   return {

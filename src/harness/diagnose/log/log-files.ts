@@ -1,4 +1,4 @@
-/** The files that --log names: a file, the files below a folder, and those in the zip and tar archives among them. */
+/** Expands the --log paths into files, including those in directories and in zip and tar archives. */
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
@@ -12,11 +12,11 @@ import { filesAt, HIDDEN, type InputFile } from '../lines.ts';
 import { packedFormat, UNPACK, type Unread } from './packed.ts';
 
 export interface LogFile extends InputFile {
-  /** What the user gave: the file itself, or a folder or archive above it. */
+  /** The path that the user passed: this file, or a directory or archive that contains it. */
   readonly given: string;
-  /** 0 for a pipe. */
+  /** The size is 0 for a pipe. */
   readonly sizeBytes: number;
-  /** The Talos node whose folder of a support bundle holds it. */
+  /** The Talos node that this file belongs to, in a support bundle. */
   readonly node?: string | undefined;
   /** Set for an archive that could not be opened. */
   readonly unread?: Unread | undefined;
@@ -25,7 +25,7 @@ export interface LogFile extends InputFile {
 /** The functions that close the open archives. */
 type Closers = (() => unknown)[];
 
-/** `use` gets each file once, and must read the files in their order. */
+/** `use` receives each file once, and must read the files in order. */
 export async function withLogFiles<T>(
   paths: readonly string[],
   signal: AbortSignal,
@@ -49,7 +49,7 @@ function filesOnDisk(given: string): LogFile[] {
   return filesAt(given, '--log').map((path) => ({ path, given, sizeBytes: path === '-' ? 0 : statSync(path).size }));
 }
 
-/** The files in an archive, or else the file itself. Only a zip that the user named is refused if it cannot be opened. */
+/** Lists the files in an archive, or else the file itself. An unreadable archive is an error only if it is a zip that the user named. */
 async function unpacked(file: LogFile, closers: Closers, signal: AbortSignal): Promise<LogFile[]> {
   const format = archiveFormat(file.path);
   if (format === undefined) return [file];
@@ -67,10 +67,10 @@ async function unpacked(file: LogFile, closers: Closers, signal: AbortSignal): P
   }
 }
 
-/** Enough for the first header of a tar archive, also if it is gzipped. */
+/** Enough for the first tar header, even if the archive is gzipped. */
 const HEAD_BYTES = 4_096;
 
-/** Undefined for a pipe, because reading its start would use it up. */
+/** Returns undefined for a pipe, because reading its first bytes would consume them. */
 function archiveFormat(path: string): 'zip' | 'tar' | undefined {
   const descriptor = attempt(() => (path !== '-' && statSync(path).isFile() ? openSync(path, 'r') : undefined));
   if (descriptor === undefined) return undefined;
@@ -87,7 +87,7 @@ function isHidden(name: string): boolean {
   return HIDDEN.test(name.replace(/^(?:\.\.?\/)+/, ''));
 }
 
-/** The limits are checked before any file is unpacked. */
+/** Checks the size limits before any file is extracted. */
 async function filesInZip({ path, given }: LogFile, closers: Closers): Promise<LogFile[]> {
   const name = `--log ${path}`;
   const files: LogFile[] = [];

@@ -1,4 +1,4 @@
-/** What etcd's messages mean. Source: etcd 3.4 to 3.7, in etcdserver, rafthttp, wal, mvcc and embed, and its Raft library. */
+/** Classifies etcd's log messages. Source: etcd 3.4 to 3.7 (etcdserver, rafthttp, wal, mvcc, embed) and its Raft library. */
 import { parseGoDurationMs } from '../../../common/base/duration.ts';
 import { describeKey } from '../../cluster/kinds.ts';
 import { distributionOf, type DistributionId } from '../../host/distributions.ts';
@@ -9,7 +9,7 @@ import { refusalOf } from './refusals.ts';
 
 type Meaning = EventKind | ((entry: Entry, found: RegExpExecArray) => Happening | undefined);
 
-/** What went wrong below etcd. Many messages carry these, so they count more than the message. */
+/** Underlying errors. Many different messages wrap them, so they take precedence over the message. */
 const ERRORS: readonly (readonly [RegExp, EventKind])[] = [
   [/no space left on device|input\/output error|read-only file system|disk quota exceeded/, 'disk-error'],
   [/database space exceeded|etcdserver: no space|ALARM NOSPACE/, 'no-space'],
@@ -20,23 +20,23 @@ const ERRORS: readonly (readonly [RegExp, EventKind])[] = [
   [/freepages: failed|invalid freelist page|invalid page type|page \d+ already freed|Page expected to be/, 'corrupt'],
 ];
 
-/** Why etcd gives up on its WAL, its snapshots or its database. It repairs a torn end of the WAL by itself. SIGBUS means a cut database. */
+/** Errors that mean an unreadable WAL, snapshot or database. etcd repairs a torn WAL tail itself. SIGBUS means a truncated database. */
 const UNREADABLE =
   /signal SIGBUS: bus error code=0x2|does not match with snapshot|of the backend is missing|max entry size limit|wal: (?:file not found|file sequence|snapshot (?:mismatch|not found)|conflicting|slice bounds)|walpb: |cannot be repaired|failed to repair WAL|snap: (?:empty|no available) snapshot|recover(?:ing)? (?:v3 )?backend from snapshot|(?:open database|open backend|cannot open database).{0,300}(?:invalid database|checksum error|file size too small)|proto: (?:illegal|wrong wireType|\w+: (?:illegal|wiretype))/;
-/** The files may be intact. */
+/** Errors that prevent opening files that may well be intact. */
 const NOT_OPENED = /permission denied|file already locked|too many open files|cannot allocate memory/;
 
-/** etcd gives up after these, though it logs them below the level `fatal`. */
+/** etcd exits after these messages, although it logs them below the `fatal` level. */
 const GIVES_UP =
   /^(?:failed to verify flags|error verifying flags|discovery failed|bootstrap failed|failed to start(?: etcd)?(?::|$)|creating peer listener failed)/;
-/** These mean a refusal at any level. */
+/** These messages mean a failed start at any log level. */
 const REFUSED =
   /has been permanently removed|data-dir used by this member|get cluster response|--initial-cluster|unsupported architecture without/;
 
-/** What Go's runtime prints without a logger. */
+/** Crash output that the Go runtime prints without a logger. */
 const GO_CRASH = /^(?:panic: |fatal error: |SIG(?:SEGV|BUS|ILL|ABRT): |unexpected fault address)/;
 
-/** The first that matches counts. Most have the words of zap, and then those of capnslog. */
+/** The first match wins. Most patterns have the zap wording, followed by the capnslog wording. */
 const MESSAGES: readonly (readonly [RegExp, Meaning])[] = [
   [/apply request took too long|took too long \((\S+)\) to execute|apply entries took too long \[(\S+)/, slowRequest],
   [/^request stats/, requestStats],
@@ -91,22 +91,22 @@ const MESSAGES: readonly (readonly [RegExp, Meaning])[] = [
   ],
 ];
 
-/** Warnings that healthy members write: about their flags, about clients that leave, and about connections that are replaced. */
+/** Warnings that healthy members log about flags, disconnecting clients and replaced connections. */
 const HARMLESS = [
   /single port|simple token is not|deprecat|recommended|scheme is http|ignoring .{0,40}TLS|'data-dir' was empty|no data-dir/i,
   /file permission|invalid file|ignored file|non.snap|environment variable|unsupported architecture|quota.{0,30} exceeds/,
   /(?:closed|established|stopped|started) .{0,20}(?:TCP stream|stream (?:reader|writer))|stopp\w+ (?:in)?secure grpc server/,
   /(?:from|to) gRPC stream|grpc service status changed|server has stopped|higher.version|is not up-to-date/,
-  // A client of k3s goes on dialling the temporary etcd.
+  // A k3s client keeps dialing the temporary etcd after it has stopped.
   /failed to connect to .{0,30}127\.0\.0\.1:2399\b/,
   /rejected connection.{0,120}(?:EOF|reset by peer|closed network connection)|get file descriptor usage|FDUsage|lease not found|revision has been compacted|current member isn't a leader/,
 ];
 
-/** Undefined if nothing of note happened. A warning that is not known to be harmless is of note. */
+/** Returns undefined for an irrelevant line. Any warning that is not known to be harmless is relevant. */
 export function happeningOf(whole: Entry): Happening | undefined {
   const { format, fields, level } = whole;
   if (whole.message.startsWith('trace[')) return { kind: 'slow-trace', ms: msOf(fields['duration']) };
-  // capnslog has the duration after the request, which can be long.
+  // capnslog puts the duration after the request, which can be long.
   const message =
     whole.message.length > 2_000 ? whole.message.slice(0, 1_000) + whole.message.slice(-1_000) : whole.message;
   const entry = message === whole.message ? whole : { ...whole, message };
@@ -115,7 +115,7 @@ export function happeningOf(whole: Entry): Happening | undefined {
   const error = textOf(fields['error'] ?? fields['output'] ?? variable)?.slice(0, 1_000);
   const text = error === undefined ? message : `${message}: ${error}`;
   const below = ERRORS.find(([pattern]) => pattern.test(text))?.[1];
-  // Any program can find a disk full.
+  // Any program can report a full disk.
   const isOthers = below === 'disk-error' && format === 'bare' && !isFatal && !/member\/(?:wal|snap)/.test(text);
   if (below !== undefined && !isOthers) return { kind: below, text };
   const givesUp = GIVES_UP.test(message);
@@ -126,7 +126,7 @@ export function happeningOf(whole: Entry): Happening | undefined {
     const found = pattern.exec(message);
     if (found !== null) return typeof meaning === 'string' ? { kind: meaning, text } : meaning(entry, found);
   }
-  // etcd 3.5 and later end so after any error of the server, and that error tells more.
+  // etcd 3.5 and later log "server is stopping" after any server error, and that error is more informative.
   if (isFatal && !text.endsWith('server is stopping')) return { kind: 'crash', text };
   if (format === 'bare') return undefined;
   const isWarning =
@@ -136,21 +136,21 @@ export function happeningOf(whole: Entry): Happening | undefined {
   return isWarning && !HARMLESS.some((pattern) => pattern.test(text)) ? { kind: 'warning', text } : undefined;
 }
 
-/** What the last error of etcd means, also in the words of the program around it. */
+/** Classifies the error with which etcd exited, including as quoted by the program that runs etcd. */
 export function endOf(text: string, isAtStart: boolean): Happening | undefined {
   const below = isAtStart ? ERRORS.find(([pattern]) => pattern.test(text))?.[1] : undefined;
   if (below !== undefined) return { kind: below, text };
   if (UNREADABLE.test(text) && !NOT_OPENED.test(text)) return { kind: 'corrupt', text };
   const refusal = refusalOf(text);
   if (refusal === undefined && !isAtStart) return undefined;
-  // etcd blames its discovery even if it uses none, and the list of members would push the reason out of the quote.
+  // etcd says "discovery failed" even without discovery, and the member list would push the reason out of the excerpt.
   return { kind: 'failed-start', refusal, text: text.replace(/^discovery failed: | \{ClusterID:.*\}/g, '') };
 }
 
 /** Assumed: a page of 500 Kubernetes objects is smaller. */
 const LARGE_READ_BYTES = 10 * 2 ** 20;
 
-/** A cut line can end within a key. */
+/** A truncated line can end inside a key. */
 const KEY = /\b(key|range_end):"((?:[^"\\]|\\.)*)"?/g;
 
 function slowRequest({ fields, message }: Entry, found: RegExpExecArray): Happening {
@@ -186,13 +186,13 @@ function cachePageOf(request: string): Happening['cachePage'] {
   return key === prefix ? 'first' : 'later';
 }
 
-/** The prefix of a namespace also names its resource, but so does the prefix above it. */
+/** A namespace's prefix also resolves to a resource, but in that case so does its parent prefix. */
 function isResourcePrefix(prefix: string): boolean {
   const { resource } = describeKey(prefix);
   return resource !== undefined && describeKey(prefix.replace(/[^/]*\/$/, '')).resource !== resource;
 }
 
-/** At the level `debug`, etcd writes this for every request. */
+/** At the `debug` level, etcd logs request stats for every request. */
 function requestStats({ fields, level }: Entry): Happening | undefined {
   const [method, client] = [textOf(fields['response type']), textOf(fields['remote'])];
   if (level === 'd' || method?.includes('Maintenance/Defragment') === true) return undefined;
@@ -213,7 +213,7 @@ function peerFailure(entry: Entry): Happening {
   if (/dial tcp.{0,300}(?:timeout|timed out|lookup)|no route to host|is unreachable|no such host/.test(text)) {
     return { kind: 'peer-unreachable', ...about };
   }
-  // An open connection also times out if the process at its other end stands still.
+  // An established connection also times out if the process at the other end stalls.
   return { kind: text.includes('connection refused') ? 'peer-down' : 'peer-lost', ...about };
 }
 
@@ -222,11 +222,11 @@ function peerOf({ fields, message }: Entry): string | undefined {
   return named ?? /\b[\da-f]{12,16}\b/.exec(message)?.[0];
 }
 
-/** zap writes a duration as Go does, or in seconds. */
+/** zap writes a duration in Go syntax or as a number of seconds. */
 function msOf(value: unknown): number | undefined {
   if (typeof value === 'number') return value >= 0 && value < 1e9 ? value * 1_000 : undefined;
   if (typeof value !== 'string' || value.length > 40) return undefined;
-  // A large log has millions of these.
+  // Fast path, because a large log has millions of durations.
   return /^\d+(?:\.\d+)?m?s$/.test(value)
     ? parseFloat(value) * (value.endsWith('ms') ? 1 : 1_000)
     : parseGoDurationMs(value);
@@ -246,7 +246,7 @@ export interface Identity {
 const ABOUT_ITSELF =
   /^(?:(?:raft\.node: |(?:re)?starting member )?([\da-f]{12,16}) (?:became|is starting|elected|changed|lost|in cluster)|name = (\S+)|etcd Version: (\S+)|election = (\S+)|data dir = (.+)|dedicated WAL dir = (.+)|(?:peer|Client)TLS: (.+))/;
 
-/** What a line tells about the member that wrote it. */
+/** Extracts what a line reveals about the member that wrote it. */
 export function identityOf({ message, fields }: Entry): Identity {
   const found = ABOUT_ITSELF.exec(message);
   const dataDirectory = directoryOf(
@@ -265,14 +265,14 @@ export function identityOf({ message, fields }: Entry): Identity {
   };
 }
 
-/** Only a plain and absolute path goes into a step. */
+/** Accepts only plain absolute paths, because the path ends up in a suggested command. */
 function directoryOf(value: unknown): string | undefined {
   return typeof value === 'string' && /^\/[\w./@ -]{1,200}$/.test(value)
     ? value.replace(/(?<=\/db\/etcd)-tmp$/, '')
     : undefined;
 }
 
-/** From the name of a program, or from a data directory. */
+/** Detects k3s or RKE2 from a program name or a data directory. */
 export function rancherOf(name: string | undefined): 'k3s' | 'rke2' | undefined {
   return name === undefined
     ? undefined

@@ -1,4 +1,4 @@
-/** Recognizes archives and compressed or encrypted files, which may hold a log that must not go unnoticed. */
+/** Detects archives and compressed or encrypted files, so that a log inside one is never skipped silently. */
 import { ZIP_START } from '../../host/zip.ts';
 import { TALOS_SUPPORT } from '../../results/diagnosis/talos.ts';
 
@@ -26,12 +26,12 @@ export type PackedFormat = (typeof SIGNATURES)[number][0];
 /** Some formats have no magic bytes, and a damaged file may have lost them. */
 export const PACKED_NAME = /\.(?:zip|tar|tgz|xz|txz|zst|bz2|lz4|lzma|br|7z|rar|age|gpg)$/i;
 
-/** `head` is the start of a file, after one layer of gzip was removed. */
+/** `head` is the start of a file, after one layer of gzip has been removed. */
 export function packedFormat(head: Buffer): PackedFormat | undefined {
   return SIGNATURES.find(([, at, magic]) => head.toString('latin1', at, at + magic.length) === magic)?.[0];
 }
 
-/** Why a file was not read, as the rest of a sentence that starts with its path, and what to do. */
+/** Why a file was not read, and what to do about it. `why` follows the file's path in a message. */
 export interface Unread {
   readonly why: string;
   readonly next: string;

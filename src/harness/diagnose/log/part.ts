@@ -1,4 +1,4 @@
-/** Finds etcd in one file, or in one section of a file, and passes on its lines and what others report of it. */
+/** Extracts etcd's lines, and other programs' reports about etcd, from one file or file section. */
 import type { EventKind, Happening, Wait } from '../../results/diagnosis/events.ts';
 import { authorOf } from './authors.ts';
 import { UNDATED_MS, type Collection, type Line } from './collection.ts';
@@ -11,33 +11,33 @@ import { waitOf, type WaitLine } from './waits.ts';
 import { Unwrapper, type Unwrapped } from './wrappers.ts';
 import type { Whence, Writer } from './writers.ts';
 
-/** The lines of one program on one host, among which are lines of etcd. */
+/** The output of one program on one host that contains etcd lines. */
 interface Stream {
-  /** Its lines name their package, so a structured line that does not is from another program. */
+  /** The stream's lines name their Go package, so a structured line without one is from another program. */
   hasSources: boolean;
-  /** At their start, k3s and RKE2 run an etcd on a copy of the data for some seconds. */
+  /** At startup, k3s and RKE2 run a temporary etcd on a copy of the data for a few seconds. */
   isTemporary: boolean;
-  /** It has shown a start or a stop. Before that, a later line of a start means that it began during one. */
+  /** The stream has logged a start or a stop. Until it has, a startup message means that the log begins mid-startup. */
   hasTurned: boolean;
   firstMs?: number;
   last?: { readonly writer: Writer; readonly atMs: number };
 }
 
-/** Other programs fail with the same words, so these do not show that etcd wrote a line. */
+/** Other programs log the same errors, so these events do not prove that etcd wrote a line. */
 const COMMON: readonly EventKind[] = ['warning', 'crash', 'failed-start', 'stop', 'starting', 'disk-error'];
 const TURNS: readonly EventKind[] = ['start', 'starting', 'stop'];
-/** These reports alone do not make a log one about etcd. */
+/** These reports alone do not make a file an etcd log. */
 const OF_ANY_LOG: readonly EventKind[] = ['stop', 'unit-start', 'ready', 'state-end'];
-/** The copy has the same data and is on the same disk. */
+/** These events also count for the temporary etcd, which has the same data on the same disk. */
 const OF_COPY_TOO: readonly EventKind[] = ['corrupt', 'no-space', 'disk-error', 'slow-sync'];
 
-/** Assumed: etcd shows itself before so many lines of note. Each can keep a whole chunk of its file in memory. */
+/** Assumed: etcd is identified within this many relevant lines. Each buffered line can keep a whole file chunk in memory. */
 const MOST_WAITING = 400;
-/** Every time zone is a multiple of this from UTC. */
+/** Every time zone's offset from UTC is a multiple of this. */
 const ZONE_STEP_MS = 900_000;
 
 export class Part {
-  /** Of etcd: all, and of those in the period, the new ones and those that came before. */
+  /** Counts of etcd lines: all of them, and the new and duplicate ones within the time range. */
   lines = 0;
   newLines = 0;
   repeated = 0;
@@ -45,7 +45,7 @@ export class Part {
   hasTemporaryEtcd = false;
   hasRke2 = false;
   hasTalos = false;
-  /** A line of etcd that is cut or garbled. */
+  /** An example of a truncated or garbled etcd line. */
   damaged: string | undefined;
   readonly #whence: Whence;
   readonly #into: Collection;
@@ -53,21 +53,21 @@ export class Part {
   readonly #isNamed: boolean;
   readonly #unwrapper = new Unwrapper();
   readonly #streams = new Map<string, Stream>();
-  /** Lines of note in streams that have not shown etcd yet. */
+  /** Relevant lines from streams that have not been identified as etcd yet. */
   #waiting: (Line & { readonly key: string; readonly raw: string })[] = [];
-  /** The last line of each machine on which Talos has named a state of etcd. */
+  /** The last line from each host on which Talos has logged a state of the etcd service. */
   readonly #lastOfTalos = new Map<string | undefined, { found: Unwrapped; entry: Entry }>();
   #lineNumber = 0;
-  /** systemd has told the unit to stop. k3s ends with an error even then. */
+  /** systemd is stopping the unit. k3s exits with an error even then. */
   #isStopping = false;
   #atMs = UNDATED_MS;
   #hasExactTimes = false;
-  /** What the stamps without year and zone lack, known from a line of etcd that has both. */
+  /** The offset of timestamps without year and zone, learned from an etcd line that has both. */
   #shiftMs: number | undefined;
   #lastOfJournal: Unwrapped | undefined;
   #unended: string | undefined;
 
-  /** `isNamed`: the user gave it as a log of etcd, so etcd's words count without a sign of who wrote them. */
+  /** `isNamed` means that the user passed this file as an etcd log, so etcd's messages count even without a known author. */
   constructor(whence: Whence, isNamed: boolean, into: Collection, nowMs: number) {
     this.#whence = whence;
     this.#isNamed = isNamed;
@@ -81,7 +81,7 @@ export class Part {
     if (found === undefined) return;
     const { origin, program } = found;
     const read = entryOf(found);
-    // `tail -c` starts in the middle of a line.
+    // Output of `tail -c` starts in the middle of a line.
     const entry = this.#lineNumber++ === 0 && read.format === 'bare' ? { ...read, isDamaged: false } : read;
     if (program !== undefined) this.#lastOfJournal = found;
     this.hasRke2 ||= program === 'rke2';
@@ -92,13 +92,13 @@ export class Part {
     const stream = this.#streams.get(key);
     const happening = author === 'other' ? undefined : happeningOf(entry);
     if (author !== 'etcd') {
-      // In a folder, plain text can be a manual that quotes etcd's errors.
+      // In a directory, plain text can be documentation that quotes etcd's errors.
       const isLogLine = entry.format !== 'bare' || program !== undefined || this.#isNamed;
       const canReport = isLogLine && (author === 'other' || entry.source === undefined);
       const report = canReport ? reportOf(entry, program) : undefined;
       const wait = canReport ? waitOf(entry, program) : undefined;
       if (wait !== undefined) this.#reportWait(found, entry, wait);
-      // A failed check of a start is judged by what follows it.
+      // A failed startup check is evaluated by what follows it.
       if (report !== undefined && !(wait && report.kind === 'warning')) this.#report(found, entry, report);
       if ((report ?? wait) !== undefined) return;
       if (entry.message.startsWith('Starting temporary etcd')) this.#streamOf(key).isTemporary = true;
@@ -117,11 +117,11 @@ export class Part {
     if (stream === undefined) this.#passWaiting(key, own, atMs);
     const isStamped = entry.atMs !== undefined || found.roughStamp !== undefined;
     this.#pass(own, { entry, happening, whence: this.#whenceOf(found), atMs, isStamped }, raw);
-    // Text does not show where it was cut, but etcd ends every line. With a level, a cut warning is still one.
+    // Plain text is known to be truncated only if the final newline is missing. A truncated line with a level is still classified.
     if (entry.format === 'capnslog' && entry.level === undefined) this.#unended = raw;
   }
 
-  /** Call it after the last line. */
+  /** Call after the last line. */
   end(): void {
     this.damaged ??= this.#unended;
     for (const { found, entry } of this.#lastOfTalos.values()) {
@@ -134,9 +134,9 @@ export class Part {
     }
   }
 
-  /** Whether its words alone show that etcd wrote it. containerd and Docker keep their data in bbolt too. */
+  /** Whether the message alone proves that etcd wrote the line. containerd and Docker also store their data in bbolt. */
   #showsEtcd({ format, source }: Entry, happening: Happening | undefined, { program, origin }: Unwrapped): boolean {
-    // An etcd that refuses its flags writes nothing else.
+    // If etcd rejects its flags, that error is its only output.
     if (happening?.kind === 'failed-start' && (format === 'bare' || source !== undefined))
       return this.#isNamed && (program ?? origin ?? 'etcd').includes('etcd');
     if (happening === undefined || COMMON.includes(happening.kind)) return false;
@@ -198,11 +198,11 @@ export class Part {
   #report(found: Unwrapped, entry: Entry, report: Happening, isOfTalos = false): void {
     if (report.kind === 'stop' || report.kind === 'unit-start') this.#isStopping = report.kind === 'stop';
     const happening: Happening = report.kind === 'exit' && this.#isStopping ? { ...report, kind: 'warning' } : report;
-    // The journal of a k3s that fails early has no line of etcd.
+    // If k3s fails early, its journal has no etcd lines.
     if (entry.level === 'f' && found.program === 'k3s') this.#learnShift(found, entry.atMs);
     const roughMs = this.#roughMs(found);
     const isRough = roughMs !== undefined && this.#shiftMs === undefined && (this.lines === 0 || this.#hasExactTimes);
-    // k0s and logrus write local time, so the stamp of the journal is better if its zone is known.
+    // k0s and logrus log local time, so the journal's timestamp is better once its time zone is known.
     const stampMs = this.#shiftMs === undefined ? (entry.atMs ?? roughMs) : (roughMs ?? entry.atMs);
     const whence: Whence = { ...this.#whenceOf(found), ...(isOfTalos && { runBy: 'talos' }) };
     const line = { entry, happening, whence, atMs: stampMs ?? this.#atMs };
@@ -226,14 +226,14 @@ export class Part {
     this.#learnShift(found, atMs);
     const isComparable = !this.#hasExactTimes || this.#shiftMs !== undefined;
     const stampMs = atMs ?? (isComparable ? this.#roughMs(found) : undefined) ?? this.#atMs;
-    // Raft in etcd 3.4 and the journal write whole seconds. Such a line still comes after the one above it.
+    // Raft in etcd 3.4 and the journal log whole seconds. Such a line must still sort after the previous one.
     const isWhole = format !== 'zap' || atMs === undefined;
     const isSameSecond = stampMs !== UNDATED_MS && isWhole && stampMs === this.#atMs - (this.#atMs % 1_000);
     return (this.#atMs = isSameSecond ? this.#atMs + 0.01 : stampMs);
   }
 }
 
-/** For a line without a package of etcd's own. `stream` is undefined while it has not shown etcd. */
+/** Whether a line without an etcd-specific package can be etcd's. `stream` is undefined until etcd is identified in it. */
 function canBeOwn(entry: Entry, happening: Happening | undefined, stream: Stream | undefined): boolean {
   const { format, source, isDamaged } = entry;
   if (isDamaged === true) return true;

@@ -1,4 +1,4 @@
-/** Turns the logs of members, and files and folders that hold them among others, into a timeline. */
+/** Builds a timeline from member logs, which may be mixed with other logs in files and directories. */
 import { basename, relative } from 'node:path';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
@@ -18,32 +18,32 @@ import { Part } from './part.ts';
 import { placeOf, podOf } from './writers.ts';
 
 interface LogOptions {
-  /** Lines of other times are left out. */
+  /** Lines outside this time range are skipped. */
   readonly period: Period;
   readonly nowMs: number;
-  /** Ends the reading early. What was read until then counts. */
+  /** Stops reading early. The lines read so far are still used. */
   readonly signal: AbortSignal;
-  /** Not between 0 and 1 for a pipe, which has no size. */
+  /** The share is outside 0 to 1 for a pipe, which has no size. */
   readonly onProgress: (readShare: number) => void;
-  /** Gets an empty log, which is otherwise an error. */
+  /** Called for an empty log. Without this callback, an empty log is an error. */
   readonly onEmpty?: ((file: string) => void) | undefined;
 }
 
 interface ReadFile extends LogFile {
-  /** Undefined if it is empty. */
+  /** The first line, or undefined if the file is empty. */
   first: string | undefined;
   readonly used: UsedLog[];
   readonly gaps: Gap[];
-  /** What to give instead, if it has no etcd. */
+  /** What to pass instead, if the file has no etcd lines. */
   hint?: string | undefined;
-  /** Set if its content is packed, and was therefore not read. */
+  /** Set if the file was not read because it is an archive, compressed or encrypted. */
   format?: PackedFormat | undefined;
 }
 
-/** The headings of `minikube logs` and `tail`, and of `kubectl cluster-info dump`. */
+/** Matches the section headings of `minikube logs`, `tail` and `kubectl cluster-info dump`. */
 const HEADING = /^(?:\* )?==> (.{1,300}) <==\s*$|^==== START logs for container (\S{1,253} of pod \S{1,506}) ====/;
 
-/** Undefined if all logs are empty, and may be. Throws UsageError for a file or folder without a log of etcd. */
+/** Returns undefined if all logs are empty and `onEmpty` allows that. Throws UsageError for a path without an etcd log. */
 export function readLogs(paths: readonly string[], options: LogOptions): Promise<Timeline | undefined> {
   return withLogFiles(paths, options.signal, (files) => readFiles(paths, files, options));
 }
@@ -117,11 +117,11 @@ const POD_LOGS = '--log /var/log/pods';
 const TALOS_LOG = 'talosctl logs etcd';
 const ETCD_LOGS: Readonly<Record<string, string>> = { k3s: 'journalctl -u k3s', rke2: POD_LOGS, talos: TALOS_LOG };
 const TALOS_HINT = `on Talos, pass the output of ${TALOS_LOG}, or of talosctl dmesg if etcd does not start`;
-/** How `talosctl service` begins, for one service and for all. */
+/** Matches the first line of `talosctl service`, with or without a service name. */
 const TALOS_SERVICES = /^NODE +(?:SERVICE +STATE |\S+$)/;
 
 function assertHasEtcd(given: string, files: readonly ReadFile[], onEmpty: LogOptions['onEmpty']): void {
-  // Another --log has the same files.
+  // The list is empty if another --log path covers the same files.
   if (files.length === 0 || files.some(({ used }) => used.length > 0)) return;
   const packed = files.find(({ unread }) => unread !== undefined);
   if (packed?.unread !== undefined) {
@@ -190,7 +190,7 @@ async function readLog(
       }
       endPart();
       section = excerptOf(heading);
-      // minikube adds the id of the container, and each restart makes a new one.
+      // minikube appends the container ID, which changes with each restart.
       const name = section.replace(/ \[.*\]$/, '');
       const place = `${placeOf(path)}/${placeOf(name)}`;
       [isOfEtcd, first] = [/^etcd(?: of pod|$)/.test(name), undefined];
@@ -203,14 +203,14 @@ async function readLog(
   return isPacked ? withUnread(read, unreadPacked(read.format)) : read;
 }
 
-/** A folder can hold anything, so an archive that was not read may be the log that shows the trouble. */
+/** Records an unread file as a gap, because it may be the log that shows the problem. */
 function withUnread(file: ReadFile, unread: Unread): ReadFile {
   return { ...file, unread, gaps: [{ text: `${file.path} ${unread.why}`, next: unread.next }] };
 }
 
 const SHOWN_PARTS = 2;
 
-/** Names where etcd was found, unless that is just the files that the user named. */
+/** Describes where etcd lines were found, unless that is simply the files that the user named. */
 function sourceText(lines: number, read: readonly ReadFile[]): string {
   const parts = read.flatMap(({ given, used }) =>
     used.flatMap(({ file, section, lines: own, reports }) => {

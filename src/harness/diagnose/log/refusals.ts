@@ -1,7 +1,7 @@
-/** Why a member does not start. Source: the errors of etcd 3.4 to 3.7 and of k3s, and systemd.exec(5). */
+/** Classifies why a member fails to start. Source: the errors of etcd 3.4 to 3.7 and k3s, and systemd.exec(5). */
 import type { Refusal } from '../../results/diagnosis/events.ts';
 
-/** The first that matches counts. Damaged files and a full disk are causes of their own. */
+/** The first match wins. Damaged files and a full disk are separate causes. */
 const ERRORS: Readonly<Record<Refusal, RegExp>> = {
   removed: /has been (?:permanently )?removed from the cluster|data-dir used by this member must be removed/,
   unit: /Failed at step |status=2\d\d\/[A-Z]|Failed to load environment files/,

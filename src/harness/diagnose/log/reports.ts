@@ -1,14 +1,14 @@
-/** What other programs say about etcd. Source: the logs and the code of k3s, RKE2, k0s, systemd and Kubernetes. */
+/** Classifies other programs' messages about etcd. Source: the logs and code of k3s, RKE2, k0s, systemd and Kubernetes. */
 import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
 import { textOf } from './fields.ts';
 import type { Entry } from './formats.ts';
 import { endOf } from './messages.ts';
 
-/** The units whose process is etcd or its parent. That of RKE2 is not: its etcd is a pod. */
+/** The systemd units whose process is etcd or its parent. RKE2's unit is not one of them, because its etcd runs in a pod. */
 const UNIT = String.raw`(?:etcd|k3s|k0scontroller)(?:@[\w.-]+)?\.service`;
 const TITLE = String.raw`(?:${UNIT}|etcd(?:$|\.\.\.|\.$| - | key| serv)|Lightweight Kubernetes|k0s - )`;
 
-/** The first that matches counts. */
+/** The first match wins. */
 const REPORTS: readonly (readonly [RegExp, EventKind])[] = [
   [/^Alarms? .{0,60}disarmed|^\w{4}\[\d+\] Alarms? .{0,60}disarmed/, 'alarm-cleared'],
   [/database space exceeded|alarm: ?NOSPACE|Alarm on etcd .{0,40}NOSPACE/i, 'no-space'],
@@ -17,7 +17,7 @@ const REPORTS: readonly (readonly [RegExp, EventKind])[] = [
   [new RegExp(`^Start(?:ing|ed) ${TITLE}`, 'i'), 'unit-start'],
   [/Killed process \d+ \((?:etcd|k3s|k3s-server)\)/, 'crash'],
   [new RegExp(`^${UNIT}: Main process exited.{0,40}(?:KILL|SEGV|ABRT|BUS)`), 'crash'],
-  // The kubelet doubles its wait from 10 s. The first two steps also occur after a reboot.
+  // The kubelet's back-off starts at 10 s and doubles. The first two steps also occur after a reboot.
   [/back-off (?:40s|\dm\d+s) restarting failed container=etcd /i, 'back-off'],
   [new RegExp(`^${UNIT}:? .{0,40}(?:Scheduled restart job|scheduling restart)`), 'unit-restart'],
   [
@@ -36,13 +36,13 @@ const REPORTS: readonly (readonly [RegExp, EventKind])[] = [
   [/Errors present on etcd|Failed to check local etcd status|ETCD join failed|etcd error: /, 'warning'],
 ];
 
-/** k3s and RKE2 pass on why their etcd does not start. A pager can cut that off. */
+/** k3s and RKE2 log why their etcd failed to start. A pager may have truncated the reason. */
 const NOT_STARTED =
   /Failed to reconcile with temp|etcd (?:cluster )?join failed|\bstart (?:managed database|etcd):|^This node has been removed from the/i;
 
 const UNREACHED = 'Failed to check local etcd status';
 
-/** Most lines of a journal have none of these words. */
+/** A fast prefilter: most journal lines contain none of these words. */
 const ABOUT_ETCD = /etcd|k3s|k0s|alarm|Lightweight K|database space/i;
 
 export function reportOf({ message, fields, level }: Entry, program: string | undefined): Happening | undefined {
@@ -51,16 +51,16 @@ export function reportOf({ message, fields, level }: Entry, program: string | un
   if (fields['component'] === 'etcd' && /^(?:Failed to wait for process|Process exited)/.test(text)) {
     return { kind: 'crash', text };
   }
-  // A database file holds events of Kubernetes, with any words.
+  // A NUL byte suggests a database file, whose Kubernetes events can contain any text.
   if (text.includes('\0')) return undefined;
   if (NOT_STARTED.test(text) && (level === 'f' || level === 'e' || text.startsWith('This'))) return endOf(text, true);
   for (const [pattern, kind] of ABOUT_ETCD.test(text) ? REPORTS : []) {
     const at = text.search(pattern);
     if (at !== -1 && kind === 'failed-start') return endOf(text, true);
     if (at === 0 && text.startsWith(UNREACHED)) return { kind, text, isUnreached: true };
-    // The line is shown shortened, so it must start near what it reports.
+    // Only an excerpt is shown, so it must start near the match.
     if (at !== -1) return { kind, text: at < 100 ? text : `…${text.slice(text.lastIndexOf(' ', at) + 1)}` };
   }
-  // When k3s gives up, the etcd in its process ends too.
+  // When k3s exits, its embedded etcd exits too.
   return level === 'f' && (program === 'k3s' || /\betcd\b/.test(text)) ? { kind: 'warning', text } : undefined;
 }

@@ -1,4 +1,4 @@
-/** Recognizes the lines that a log has twice, or that a copy of it repeats, in bounded memory. */
+/** Detects duplicate lines, within a log or across copies of it, in bounded memory. */
 import type { EventKind } from '../../results/diagnosis/events.ts';
 import type { Entry } from './formats.ts';
 
@@ -13,19 +13,19 @@ export class SeenLines {
   readonly #writers: Uint16Array;
   #count = 0;
   #lastMs = -Infinity;
-  /** Of the lines that the full table did not take, only the times are known. */
+  /** Once the table is full, only the time range of further lines is kept. */
   readonly #beyond = new Map<EventKind | undefined, Span>();
   #isInCopy = false;
 
-  /** Each line takes 20 bytes, because the table stays half empty. */
+  /** Each line takes 20 bytes, because the hash table is kept half empty. */
   constructor(mostLines: number) {
     this.#hashes = new Float64Array(2 * mostLines);
     this.#writers = new Uint16Array(2 * mostLines);
   }
 
   /**
-   * The writer that had this line before, or undefined if it is new. Two members can log the same in the same
-   * millisecond, so `canBeSame` must agree.
+   * Returns the writer that logged this line before, or undefined if the line is new. Two members can log the same line
+   * in the same millisecond, so `canBeSame` must confirm the match.
    */
   firstWriterOf(
     line: Pick<Entry, 'message' | 'fields'>,
@@ -52,7 +52,7 @@ export class SeenLines {
         return undefined;
       }
     }
-    // A copy that has reached the end of the table goes on as far as its original.
+    // A copy that runs past the end of the table is assumed to continue as far as its original.
     const span = this.#beyond.get(kind) ?? { fromMs: Infinity, toMs: -Infinity, writer };
     if (this.#isInCopy && atMs >= span.fromMs && atMs <= span.toMs && canBeSame(span.writer)) return span.writer;
     this.#isInCopy = false;
@@ -63,10 +63,10 @@ export class SeenLines {
   }
 }
 
-/** The ends of the values have the microseconds, the durations and the ids. Hashing more would slow a large log down. */
+/** The microseconds, durations and IDs are at the end of each value. Hashing more would slow down large logs. */
 const HASHED_LENGTH = 16;
 
-/** 52 bits of two multiplicative hashes, and never 0. */
+/** Combines two multiplicative hashes into 52 bits. Never returns 0. */
 function hashOf({ message, fields }: Pick<Entry, 'message' | 'fields'>, atMs: number): number {
   let low = atMs | 0;
   let high = (atMs / 2 ** 32) | 0;

@@ -1,8 +1,8 @@
-/** Counts the happenings of a log of any length in bounded memory. */
+/** Counts the events in a log of any length, in bounded memory. */
 import type { EventKind, Happening } from '../../results/diagnosis/events.ts';
 
 export interface Counted {
-  /** Which member logged it. */
+  /** The index of the writer that logged the event. */
   readonly writer: number;
   fromMs: number;
   toMs: number;
@@ -13,14 +13,14 @@ export interface Counted {
 interface Slots {
   widthMs: number;
   byKey: Map<string, Counted>;
-  /** Most lines fall into the same slot as the one before. */
+  /** Caches the last slot, because most lines fall into the same slot as the previous one. */
   last?: Counted | undefined;
 }
 
-/** With more of one kind, its slots become twice as wide. Rare kinds keep their exact times. */
+/** If an event kind needs more slots, their width is doubled. Rare kinds keep their exact times. */
 const MOST_SLOTS = 4_000;
 const FIRST_WIDTH_MS = 250;
-/** Slots of over a year no longer tell peers apart, so that no input can have too many. */
+/** Slots wider than a year no longer distinguish peers, so that no input can produce unbounded slots. */
 const YEAR_MS = 365 * 86_400_000;
 
 export class Tally {
@@ -69,7 +69,7 @@ function put(slots: Slots, counted: Counted): void {
   const known = isLast ? last : byKey.get(keyOf());
   slots.last = known ?? { ...counted, longest: detached(longest) };
   if (known === undefined) return void byKey.set(keyOf(), slots.last);
-  // Of waits, the last one tells where a start stands.
+  // For waits, keep the latest line, because it shows the current state of the startup.
   const isLater = longest.wait !== undefined && toMs >= known.toMs;
   known.fromMs = Math.min(known.fromMs, fromMs);
   known.toMs = Math.max(known.toMs, toMs);
@@ -81,12 +81,12 @@ function waitKeyOf({ wait }: Happening): string | undefined {
   return wait && `${wait.awaited} ${wait.obstacle} ${wait.isReminder}`;
 }
 
-/** Cache checks are counted per resource, and apart from other reads. */
+/** Cache checks are counted per resource, separately from other reads. */
 function pageKeyOf({ cachePage, resource }: Happening): string | undefined {
   return cachePage && `${cachePage} ${resource}`;
 }
 
-/** A piece of a string keeps all of it in memory, here a whole chunk of the file. */
+/** Copies the strings, because a substring keeps its parent (a whole file chunk) in memory. */
 function detached(happening: Happening): Happening {
   const short = { ...happening, peer: happening.peer?.slice(0, 16), text: happening.text?.slice(0, 400) };
   return JSON.parse(JSON.stringify(short)) as Happening;

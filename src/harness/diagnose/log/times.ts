@@ -1,15 +1,15 @@
-/** Reads the time stamps of logs. All times are in ms since 1970. */
+/** Parses log timestamps. All times are Unix times in ms. */
 
 const TIME = /(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z| ?[+-]\d\d:?\d\d)?/;
-/** The most common stamp, which is read faster. */
+/** The most common timestamp format, which has a fast path. */
 const UTC_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:[0-5]\d\.\d{3,9}Z$/;
 const KIBANA_TIME = /^(\w{3} \d\d?, \d{4}) @ ([\d:.]+)$/;
 
 const DAY_MS = 86_400_000;
-/** The year 2286. A larger number is in a smaller unit. */
+/** The year 2286. Larger numbers must be in a smaller unit than seconds. */
 const LATEST_S = 1e10;
 
-/** From the first date in a text, or from a number of s, ms, µs or ns since 1970. Without a zone it is UTC. */
+/** Parses the first date in a string, or a Unix time in s, ms, µs or ns. A time without a zone is UTC. */
 export function timeOf(stamp: unknown): number | undefined {
   if (typeof stamp === 'number') {
     const perS = [1, 1e3, 1e6, 1e9].find((unit) => stamp / unit < LATEST_S);
@@ -26,7 +26,7 @@ export function timeOf(stamp: unknown): number | undefined {
   return Date.parse(`${year}-${month}-${date}T${clock}.${fraction}${zone.trim()}`) || undefined;
 }
 
-/** Most lines are in the same minute as the one before, and Date.parse is slow. */
+/** Caches the last minute, because Date.parse is slow and most lines share the previous line's minute. */
 const lastMinute = { stamp: '-', ms: NaN };
 
 function utcTimeOf(stamp: string): number | undefined {
@@ -40,7 +40,7 @@ function utcTimeOf(stamp: string): number | undefined {
   );
 }
 
-/** For a stamp without year and zone, such as `Mar 4 10:00:00`: the last such time that has come in any zone. */
+/** Resolves a timestamp without year and zone, such as `Mar 4 10:00:00`, to its latest occurrence that has passed in some time zone. */
 export function lastTimeOf(stamp: string, nowMs: number): number | undefined {
   const latestMs = nowMs + DAY_MS;
   const year = new Date(latestMs).getUTCFullYear();
@@ -48,7 +48,7 @@ export function lastTimeOf(stamp: string, nowMs: number): number | undefined {
   return [year, year - 1].map(inYear).find((ms) => ms <= latestMs);
 }
 
-/** The same day and time, in the year that brings it closest to `nearMs`. */
+/** Moves a time to the year that brings it closest to `nearMs`. */
 export function inYearOf(ms: number, nearMs: number): number {
   const date = new Date(ms);
   return date.setUTCFullYear(date.getUTCFullYear() + Math.round((nearMs - ms) / (365.25 * DAY_MS)));

@@ -1,6 +1,7 @@
 /**
- * What k3s, RKE2 and Talos log while they wait for a start, and when the wait is over. They log both at the level `info`, and most
- * waits have no end. Source: k3s pkg/cluster, pkg/etcd and pkg/daemons; RKE2 pkg/executor/staticpod; Talos machined/pkg/system.
+ * Classifies the lines that k3s, RKE2 and Talos log while they wait for a startup, and when the wait ends. Both are
+ * logged at `info` level, and most waits never time out. Source: k3s pkg/cluster, pkg/etcd and pkg/daemons; RKE2
+ * pkg/executor/staticpod; Talos machined/pkg/system.
  */
 import type { Goal, Obstacle, Wait } from '../../results/diagnosis/events.ts';
 import type { Entry } from './formats.ts';
@@ -14,7 +15,7 @@ export interface WaitLine extends Omit<Wait, 'host' | 'line'> {
 
 type Row = readonly [pattern: RegExp, kind: WaitLine['kind'], awaited: Goal];
 
-/** Only k3s and RKE2 have these words. The first that matches counts. */
+/** Messages that only k3s and RKE2 log. The first match wins. */
 const RANCHER: readonly Row[] = [
   [/^Starting (?:k3s|rke2) v\d/, 'launch', 'kubernetes'],
   [/^Failed to test temporary /, 'waiting', 'copy'],
@@ -27,11 +28,11 @@ const RANCHER: readonly Row[] = [
   [/^(?:Kube API server is now running|(?:k3s|rke2) (?:agent )?is up and running)/, 'ready', 'kubernetes'],
 ];
 
-/** How all their waits begin, also those of releases to come. */
+/** The common prefix of k3s and RKE2 wait messages, so that those of future releases match too. */
 const ANY_WAIT = /^(?:(?:Still w|W)aiting|Polling) (?:for|to|on) |^Pod for \S+ not synced/;
 const FOR_ETCD = /^[^:;]* etcd(?:$|[ :;.])/;
 
-/** Talos logs each change of the state of a service. */
+/** Talos logs every state change of a service. */
 const TALOS: readonly Row[] = [
   [/service\[etcd\]\(Running\): Health check successful/, 'ready', 'etcd'],
   [/service\[etcd\]\((?:Starting|Waiting|Preparing|Running|Failed)\): /, 'waiting', 'etcd'],
@@ -39,10 +40,10 @@ const TALOS: readonly Row[] = [
   [/task startAllServices .*service "etcd" to be "up"/, 'waiting', 'etcd'],
 ];
 
-/** These only repeat that the wait goes on. Another line tells why. */
+/** These lines only repeat that the wait continues. Another line gives the reason. */
 const REMINDER = /^Waiting for etcd server|^task startAllServices/;
 
-/** The first that matches counts. */
+/** The first match wins. */
 const OBSTACLES: readonly (readonly [RegExp, Obstacle])[] = [
   [/not a member of the etcd cluster/, 'not-member'],
   [/failed to defragment.{0,80}(?:deadline exceeded|DeadlineExceeded)/, 'defragment'],
@@ -50,13 +51,13 @@ const OBSTACLES: readonly (readonly [RegExp, Obstacle])[] = [
   [/other members to finish joining|retrieve etcd cluster member list/, 'join'],
   [/^Pod for etcd|container runtime to become ready/, 'no-container'],
   [/^etcd is waiting to join/, 'bootstrap'],
-  // `talosctl bootstrap` cancels the start that waits to join.
+  // `talosctl bootstrap` cancels a startup that is waiting to join.
   [/^service\[etcd\]\(Failed\)(?!.*context canceled)/, 'given-up'],
   [/going to restart/, 'exits'],
   [/Health check failed/, 'unhealthy'],
 ];
 
-/** logrus on a terminal. */
+/** The level prefix that logrus prints on a terminal. */
 const LEVEL_PREFIX = /^[A-Z]{4}\[[^\]]{1,40}\] +/;
 
 export function waitOf({ message, fields, format }: Entry, program: string | undefined): WaitLine | undefined {
@@ -70,7 +71,7 @@ export function waitOf({ message, fields, format }: Entry, program: string | und
   if (kind !== undefined && awaited !== undefined) return { ...reasonIn(text), kind, awaited, isOfTalos: false };
   if (!ANY_WAIT.test(text)) return undefined;
   const isNamed = rancherOf(program) !== undefined;
-  // Other programs that use logrus add fields of their own.
+  // Other programs that use logrus add their own fields.
   const isPlainLogrus = text !== head || (format === 'zap' && Object.keys(fields).join() === 'time,level,msg');
   if (!isNamed && !(program === undefined && isPlainLogrus)) return undefined;
   return { text, kind: 'waiting', awaited: isNamed && FOR_ETCD.test(text) ? 'etcd' : 'kubernetes', isOfTalos: false };
@@ -81,7 +82,7 @@ function reasonIn(text: string): Pick<WaitLine, 'text' | 'obstacle' | 'isReminde
   return obstacle === 'not-member' ? membershipIn(text) : { text, obstacle, isReminder: REMINDER.test(text) };
 }
 
-/** The line is shown shortened, and the other members would push the two addresses out of it. */
+/** Drops the other members from the list, because they would push the two relevant addresses out of the excerpt. */
 function membershipIn(text: string): Pick<WaitLine, 'text' | 'obstacle'> {
   const [, list, expected, name] = /Found \[(.*)\],? (expect\w*:? \[?([^\s=]+)=.*)/.exec(text) ?? [];
   const members = list?.split(' ') ?? [];

@@ -1,4 +1,4 @@
-/** Takes off what collected a log: the journal, CRI, Docker, kubectl, k0s, and the exports of log stores. */
+/** Strips the envelopes that log collectors add: the journal, CRI, Docker, kubectl, k0s and log store exports. */
 import { stripVTControlCharacters } from 'node:util';
 import { LONGEST_LINE } from '../lines.ts';
 import { cellsOf, firstText, logfmtOf, objectOf, textOf, unquoted, type Fields } from './fields.ts';
@@ -7,11 +7,11 @@ import { timeOf } from './times.ts';
 export interface Unwrapped {
   /** What the program wrote. */
   text: string;
-  /** The named values beside `text`, if that is the message of a structured line. */
+  /** The other fields of a structured line, if `text` is its message. */
   fields?: Fields | undefined;
-  /** Since 1970, as the collector saw it. */
+  /** The Unix time that the collector recorded. */
   atMs?: number | undefined;
-  /** A stamp without year and zone, such as `Mar 4 10:00:00`. */
+  /** A timestamp without year and zone, such as `Mar 4 10:00:00`. */
   roughStamp?: string | undefined;
   /** The host or pod, in a log that may have several. */
   origin?: string | undefined;
@@ -22,12 +22,12 @@ export interface Unwrapped {
 const CRI = /^(\d\S{19,39}) std(?:err|out) ([FP])(?: |$)/;
 const SYSLOG =
   /^(?:(\S{2,5} +\d\d? \d\d:\d\d:\d\d(?:\.\d+)?)|(\d{4}-\S+|\w{3} \d{4}-\S+ \S+ \w+)|\[ *[\d.]+\]) (?!fatal |panic:)(?:([\w.-]{2,}) ([\w.@/()-]+)(?:\[\d+\])?|([\w.@/-]+)\[\d+\]):(?: |$)/;
-/** `talosctl dmesg`. */
+/** The line prefix of `talosctl dmesg`. */
 const DMESG = /^(?:([\w.:-]{1,253}): +)?(?:kern|user|daemon): +[a-z]+: \[(\d{4}-[^\]]{15,35})\]: /;
-/** `talosctl logs`, `docker compose logs` or goreman, and `kubectl logs --prefix`. */
+/** The line prefixes of `talosctl logs`, `docker compose logs`, goreman and `kubectl logs --prefix`. */
 const ORIGIN =
   /^(?:([\w.:-]{1,253}): (?=\{"|\d{4}-)|(\d[\d.]{6,14}): |(?:[\d:]{8} +)?([\w.-]{2,253}) +\| |\[pod\/([^/]{1,253})\/([^\]]{1,253})\] )/;
-/** `--timestamps` of kubectl and Docker. zap's console format has its level after the time. */
+/** The prefix that `--timestamps` adds in kubectl and Docker. It is not followed by a level, unlike the time in zap's console format. */
 const STAMP = /^(\d{4}-\d\d-\d\dT\S{8,30}) (?!\s*(?:debug|info|warn|error|d?panic|fatal)\s+(?!error:))/i;
 const LOGFMT = /^(?:time|ts|level|caller|msg)=/;
 const QUOTED_ZAP = /\{ ?(\\"|"")(?:level|ts|caller|msg)\1:/;
@@ -35,11 +35,11 @@ const KLOG = /^[IWEF](\d\d)(\d\d) (\d\d:\d\d:\d\d\.\d+) /;
 
 /** Docker splits lines at 16 KiB. */
 const DOCKER_PART_LENGTH = 16_000;
-/** Assumed: a header of a table comes after at most this many lines of title. */
+/** Assumed: a CSV header appears within this many lines of the start. */
 const HEADER_WITHIN_LINES = 10;
 const MOST_LAYERS = 6;
 
-/** The names under which log shippers and stores keep each value, the most reliable first. */
+/** The field names that log shippers and stores use for each value, most reliable first. */
 const NAMES = {
   text: 'msg log MESSAGE message line Line textPayload _raw _msg body Body content Content Message @message'.split(' '),
   level: 'level lvl log.level log_level loglevel severity severity_text SeverityText Level'.split(' '),
@@ -59,12 +59,12 @@ export class Unwrapper {
   #table: { readonly separator: string; readonly columns: readonly string[] } | undefined;
   /** The start of a line that the container runtime has split. */
   #split = '';
-  /** The lines so far of indented JSON, as jq prints it. */
+  /** The accumulated lines of a pretty-printed JSON object, such as jq's output. */
   #indented: { readonly depth: number; json: string } | undefined;
 
-  /** Undefined for an empty line, a header, and a part of a longer entry. */
+  /** Returns undefined for an empty line, a header, or a fragment of a longer entry. */
   read(raw: string): Unwrapped | undefined {
-    // Text that was copied from a page has no-break spaces.
+    // Text copied from a web page can contain non-breaking spaces.
     const plain = raw.includes('\u001b') ? stripVTControlCharacters(raw) : raw;
     const clean = plain.includes('\u00a0') ? plain.replaceAll('\u00a0', ' ') : plain;
     const line = this.#joinIndented(clean);
@@ -77,7 +77,7 @@ export class Unwrapper {
 
   #joinIndented(line: string): string {
     const [text, open] = [line.trim(), this.#indented];
-    // A space at the end of a split line belongs to it.
+    // A trailing space on a split line is part of the content.
     if (open === undefined && text !== '{') return line.endsWith(' ') && CRI.test(line) ? line : text;
     const depth = line.search(/\S/);
     if (open !== undefined && depth === -1) return '';
@@ -101,13 +101,13 @@ export class Unwrapper {
 
   #openRow(found: Unwrapped, { separator, columns }: { separator: string; columns: readonly string[] }): void {
     const cells = cellsOf(found.text, separator);
-    // Such a row lacks the quotes around its log line, which is still found in the whole row.
+    // Such a row lacks quotes around its log line, which is still found by searching the whole row.
     if (cells.length > columns.length || (cells.length < columns.length && !found.text.includes('"'))) return;
     const filled = cells.flatMap((cell, i) => (cell === '' ? [] : [[columns[i]!, cell] as const]));
     this.#open(found, Object.fromEntries(filled));
   }
 
-  /** Returns whether it took off a layer. */
+  /** Strips one envelope, and returns whether there was one. */
   #peel(found: Unwrapped): boolean {
     const { text } = found;
     const json = text.startsWith('{') ? objectOf(text.endsWith(',') ? text.slice(0, -1) : text) : undefined;
@@ -134,25 +134,25 @@ export class Unwrapper {
     if (from !== null) return cut(from[0], { origin: from.slice(1, 5).find(Boolean), program: from[5] });
     const stamp = STAMP.exec(head);
     if (stamp !== null) return cut(stamp[0], { atMs: timeOf(stamp[1]) });
-    // Old versions of minikube start every line so, and a mail quotes with the other.
+    // Old minikube versions prefix every line with "* ", and email quotes lines with "> ".
     if (/^[*>] /.test(head)) return cut('* ', {});
     const [, month, day, time] = KLOG.exec(head) ?? [];
     if (month !== undefined) found.roughStamp ??= `${month}/${day} ${time}`;
-    // What Kubernetes quotes of etcd, such as its last lines, is cut.
+    // Skip klog lines: where Kubernetes quotes etcd's output, the quote is truncated.
     const quoted = month === undefined && !head.includes('{"level"') ? QUOTED_ZAP.exec(head) : null;
     if (quoted === null) return false;
     const rest = text.slice(quoted.index);
-    // A whole export in one line must not pass for its first entry.
+    // A whole export on one line must not be mistaken for its first entry.
     if (quoted[1] !== '""' && QUOTED_ZAP.test(rest.slice(1))) return false;
     found.text = (quoted[1] === '""' ? cellsOf(`"${rest}`, ',')[0]! : unquoted(rest)).trim();
     return true;
   }
 
-  /** Goes on with the message of a structured line. */
+  /** Descends into the message of a structured line. */
   #open(found: Unwrapped, record: Fields): boolean {
     const message = textOf(record['msg']);
     if (message !== undefined && 'level' in record && 'ts' in record && !message.startsWith('{')) {
-      // zap's own line. There, `host` is not the writer.
+      // This is a zap line itself, so its `host` field does not name the writer.
       found.text = message;
       found.fields = record;
       if (
@@ -190,7 +190,7 @@ export class Unwrapper {
   }
 }
 
-/** Stores put etcd's fields, or those about its pod, one or two levels down. */
+/** Flattens a record, because log stores nest etcd's fields and pod metadata one or two levels deep. */
 function flattened(record: Fields): Fields {
   let all = record;
   for (const name of NAMES.nested) {

@@ -1,4 +1,4 @@
-/** Finds out which member wrote a line. A file can hold several members, and a member several files. */
+/** Attributes log lines to members. One file can contain several members, and one member can span several files. */
 import { basename } from 'node:path';
 import { definedOf } from '../../../common/base/defined.ts';
 import { UsageError } from '../../../common/base/errors.ts';
@@ -9,13 +9,13 @@ import type { Identity } from './messages.ts';
 /** Where a line was found. */
 export interface Whence {
   readonly file: string;
-  /** The file without the endings of its rotation, or its section. */
+  /** The file name without its rotation suffix, or the section name. */
   readonly place: string;
   /** The host or pod that the line names. */
   readonly origin?: string | undefined;
-  /** The node whose folder holds the file. */
+  /** The node whose directory contains the file. */
   readonly node?: string | undefined;
-  /** As the name of the program or the folder tells. */
+  /** The distribution, as inferred from the program or directory name. */
   readonly runBy?: DistributionId | undefined;
 }
 
@@ -23,19 +23,19 @@ export interface Writer extends Identity, Whence {
   readonly index: number;
   firstMs: number;
   lines: number;
-  /** How many of its lines each other writer had before. */
+  /** For each other writer, how many of this writer's lines it had already logged. */
   readonly repeated: Map<number, number>;
 }
 
 const MOST_WRITERS = 500;
-/** k3s and RKE2 name a member after its host, with this ending. */
+/** k3s and RKE2 name a member after its host, plus this suffix. */
 const AFTER_HOST = /-[\da-f]{8}$/;
 
 export class Writers {
   readonly #all: Writer[] = [];
   readonly #current = new Map<string, Writer>();
 
-  /** Most lines do not say who wrote them: they belong to the last one that did in this place. */
+  /** Most lines do not name their author, so they are attributed to the last writer identified in the same place. */
   of(whence: Whence, identity: Identity): Writer {
     const { id, name, version, electionMs, heartbeatMs } = identity;
     const key = keyOf(whence);
@@ -65,7 +65,7 @@ export class Writers {
     return writer;
   }
 
-  /** Whether nothing so far tells the two apart. */
+  /** Whether two writers could be the same member, given what is known so far. */
   canBeSame(a: Writer, index: number): boolean {
     const b = this.#all[index]!;
     return (
@@ -76,7 +76,7 @@ export class Writers {
     );
   }
 
-  /** The member that another program speaks of: that of its host, or else the one whose file is nearest. */
+  /** Finds the member that another program refers to: the one on the same host, or else the one with the closest file path. */
   nearestTo(whence: Whence): Writer {
     if (whence.node !== undefined) return this.of(whence, {});
     const { file, origin, runBy } = whence;
@@ -89,7 +89,7 @@ export class Writers {
       one.place.replace(/^etcd-/, ''),
     ];
     const named = this.#all.find((one) => origin !== undefined && hostsOf(one).includes(origin));
-    // A server does not speak of the etcd of another one.
+    // A server never reports on another server's etcd.
     const isElsewhere = (one: Writer): boolean =>
       one.runBy === undefined ? AFTER_HOST.test(one.name ?? '') : one.origin !== undefined;
     const near = this.#all.filter((one) => runBy === undefined || origin === undefined || !isElsewhere(one));
@@ -98,12 +98,12 @@ export class Writers {
     return writer;
   }
 
-  /** Whether etcd wrote on this host, or in this place. */
+  /** Whether etcd logged anything on this host or in this place. */
   has(host: string): boolean {
     return this.#current.has(host);
   }
 
-  /** The member of each writer, by its index. */
+  /** Returns the member of each writer, indexed like the writers. */
   members(startMs: number): MemberInfo[] {
     const members: MemberInfo[] = [];
     const firsts: number[] = [];
@@ -137,7 +137,7 @@ export class Writers {
     return members;
   }
 
-  /** They have the same id, or one is mostly a copy of the other. */
+  /** Two writers are the same member if they share an ID, or one's lines are mostly duplicates of the other's. */
   #isSame(writer: Writer, earlier: Writer): boolean {
     if (writer.id !== undefined && writer.id === earlier.id) return true;
     const repeated = writer.repeated.get(earlier.index) ?? 0;
@@ -153,17 +153,17 @@ function agree(a: string | undefined, b: string | undefined): boolean {
   return a === undefined || b === undefined || a === b;
 }
 
-/** The kubelet keeps the logs of a pod in `NAMESPACE_POD_UID/etcd/N.log`, and links them as `POD_NAMESPACE_etcd-ID.log`. */
+/** The kubelet writes pod logs to `NAMESPACE_POD_UID/etcd/N.log`, and symlinks them as `POD_NAMESPACE_etcd-ID.log`. */
 const OF_POD = /(?:^|\/)(?:[^/_]+_([^/_]+)_[\da-f-]+\/etcd\/\d+|([^/_]+)_[^/_]+_etcd-[\da-f]+)\.log[^/]*$/;
-/** OpenShift's must-gather. */
+/** The path of etcd's logs in an OpenShift must-gather. */
 const GATHERED = /\/pods\/([^/]+)\/etcd\/etcd\/logs\//;
 
-/** The pod whose etcd container wrote this file, as its path tells. */
+/** Extracts the name of the etcd pod from a log file's path. */
 export function podOf(file: string): string | undefined {
   return (OF_POD.exec(file) ?? GATHERED.exec(file))?.slice(1).find(Boolean);
 }
 
-/** logrotate adds a number or a date. */
+/** Strips the extension from a path, along with the number or date that logrotate appends. */
 export function placeOf(file: string): string {
   if (file === '-') return 'the member';
   return (

@@ -1,10 +1,10 @@
-/** Tells the lists by which kube-apiserver compares its watch caches with etcd from the lists of clients. */
+/** Distinguishes kube-apiserver's watch cache consistency checks from lists that clients request. */
 import { groupedBy, isNear, type MemberEvent, ofKind } from '../../results/diagnosis/events.ts';
 
-/** Each apiserver pauses for 300 to 450 s between two checks of a resource. Source: kube-apiserver 1.34 to 1.37, storage/cacher. */
+/** Each apiserver waits 300 to 450 s between two checks of a resource. Source: kube-apiserver 1.34 to 1.37, storage/cacher. */
 export const MIN_CHECK_INTERVAL_S = 300;
 
-/** Assumed: as long as etcd's default election timeout. */
+/** Assumed: a list is slow if it takes as long as etcd's default election timeout. */
 export const SLOW_LIST_MS = 1_000;
 
 /** Assumed: a cluster has one apiserver per member, and at least three, because the logs of some members may be missing. */
@@ -13,7 +13,7 @@ const MIN_APISERVERS = 3;
 /** Assumed: all pages of one check are read within this time. */
 const MAX_CHECK_S = 30;
 
-/** The large reads that have the form of a cache check, for each resource that is read no more often than all apiservers check it. */
+/** Finds the large reads that look like cache checks, for resources that are read no more often than all apiservers together would. */
 export function findCacheChecks(events: readonly MemberEvent[], memberCount: number): Set<MemberEvent> {
   const apiservers = Math.max(MIN_APISERVERS, memberCount);
   const pages = ofKind(events, 'large-read').filter(({ cachePage }) => cachePage !== undefined);
@@ -24,7 +24,7 @@ export function findCacheChecks(events: readonly MemberEvent[], memberCount: num
   return new Set(checks.flat());
 }
 
-/** A check starts with its first page, or with a later one if the first was too quick to be logged. */
+/** A check starts with its first page, or with a later page if the first was too fast to be logged. */
 function checkStarts(pages: readonly MemberEvent[]): number[] {
   const each = pages.flatMap(({ t, endT, count, cachePage }) =>
     Array.from({ length: count }, (_, i) => ({ t: t + ((endT - t) * i) / Math.max(1, count - 1), cachePage })),
@@ -36,7 +36,7 @@ function checkStarts(pages: readonly MemberEvent[]): number[] {
   return starts;
 }
 
-/** Every cluster has these checks, so a quick one is no trouble. Neither are the trace and the request statistics that etcd logs with it. */
+/** Every cluster has cache checks, so fast ones are not a problem. The traces and request stats logged with them are dropped too. */
 export function excuseCacheChecks(events: readonly MemberEvent[], memberCount: number): MemberEvent[] {
   const quick = [...findCacheChecks(events, memberCount)].filter(({ ms = Infinity }) => ms < SLOW_LIST_MS);
   const excused = new Set(quick);

@@ -1,4 +1,4 @@
-/** A timeline, prepared for the rules that look for a cause. */
+/** Prepares a timeline for the rules that look for a cause. */
 import { instantMs } from '../../../common/base/instant.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -12,36 +12,36 @@ import { ofKind, type MemberEvent } from '../../results/diagnosis/events.ts';
 import type { MemberSample, Timeline } from '../../results/diagnosis/timeline.ts';
 import type { Cause, MemberInfo } from '../../results/diagnosis/schema.ts';
 
-/** Only a run can blame its load generator, or etcd itself. */
+/** Only a run can blame its load generator or etcd itself. */
 export type CauseKind = Cause | 'generator' | 'etcd';
 
-/** The record of a cause that need not be about one member. */
+/** A finding that does not have to name a member. */
 export type FoundInCluster<Id extends string, Figures> = Ruling<Id, Readonly<Figures & { cause: CauseKind }>>;
 
 export type Found<Id extends string, Figures = unknown> = FoundInCluster<Id, Figures & { member: string }>;
 
-/** One member with all that it reported. */
+/** One member and everything that it reported. */
 export interface Observed {
   readonly info: MemberInfo;
   readonly samples: readonly MemberSample[];
   readonly answered: readonly MemberSample[];
   readonly events: readonly MemberEvent[];
   readonly syncs: Buckets;
-  /** The longest sync or commit. */
+  /** The slowest WAL fsync or backend commit. */
   readonly longestDiskMs: number;
   readonly answerMedianMs: number;
-  /** A fifth of its answers are quicker. A member that pauses is quick in between; one without CPU time never is. */
+  /** The p20 response time. A member that stalls is fast between stalls, but one that is starved of CPU never is. */
   readonly answerQuickMs: number;
-  /** Below this are hardly any reads. A delay of the network is always there, while a busy machine is quick now and then. */
+  /** The p5 read latency. Network latency affects every read, whereas a busy host is fast now and then. */
   readonly quickestReadMs: number;
   readonly processor: Processor;
 }
 
-/** What the kernel reports about a member on this machine; zero for others. */
+/** The kernel's CPU statistics for a member on this host. All zero for remote members. */
 interface Processor {
-  /** The share of the time in which a limit kept the member from running. */
+  /** The fraction of the time in which the member was throttled. */
   readonly throttledShare: number;
-  /** How long a thread with work waits until it runs, on average. */
+  /** The mean time that a runnable thread waits for CPU. */
   readonly waitMs: number;
 }
 
@@ -49,28 +49,28 @@ export interface Case {
   readonly timeline: Timeline;
   readonly members: readonly Observed[];
   readonly events: readonly MemberEvent[];
-  /** When the leader changed unplanned, in seconds from the start. */
+  /** The times of unplanned leader changes, in seconds from the start. */
   readonly changes: readonly number[];
   readonly limits: Thresholds;
-  /** It is only a part of the time that was asked about. */
+  /** Set if this case covers only one window of the requested period. */
   readonly isEpisode?: boolean;
-  /** A run has shown that the cluster is too slow. The timeline then has only its slow seconds. */
+  /** Set if a run missed an SLO. The timeline then contains only the run's slow seconds. */
   readonly miss?: MissedLimit;
 }
 
-/** Where a request can wait. The places overlap. */
+/** Where a request can spend time. These overlap. */
 export type Place = 'generator' | 'network' | 'wal' | 'apply' | 'read' | 'cpu';
 
-/** `slowMs` is the time to explain, and `samples` are those of the seconds that came near it. What was not measured is undefined. */
+/** `slowMs` is the latency to explain, and `samples` are from the seconds that came close to it. Unmeasured values are undefined. */
 export interface TimeSpent {
   readonly slowMs: number;
-  /** A latency or a rate missed its limit. */
+  /** A latency or throughput SLO was missed. */
   readonly isSlow: boolean;
   readonly samples: readonly RunSample[];
   readonly ms: Readonly<Record<Place, number | undefined>>;
 }
 
-/** A latency limit that a run missed. `allowedShare` of the requests may take longer, and `writeShare` of them are writes. */
+/** A latency SLO that a run missed. `allowedShare` of the requests may exceed it, and `writeShare` of the requests are writes. */
 export interface MissedSlo {
   readonly limitMs: number;
   readonly allowedShare: number;
@@ -80,19 +80,19 @@ export interface MissedSlo {
 export interface MissedLimit extends TimeSpent {
   readonly run: MeasuredRun;
   readonly slo: MissedSlo | undefined;
-  /** The read rate of the whole run, as its table of operations shows it. */
+  /** The read rate over the whole run, as shown in its table of operations. */
   readonly rangesPerS: number;
   /** The estimated traffic of watch events in the slow seconds. */
   readonly watchBytesPerS: number;
-  /** Whether a wait is long enough to be why requests were slow. */
+  /** Whether a wait is long enough to explain the slow requests. */
   readonly explains: (ms: number | undefined) => boolean;
-  /** Where the time went for which the run is only inconclusive. */
+  /** The place whose delay makes the run inconclusive rather than failed. */
   readonly doubted: Place | undefined;
   readonly isStoppedAtQuota: boolean;
-  /** By member, over the whole run. */
+  /** The disk checks of each member, over the whole run. */
   readonly diskChecks: ReadonlyMap<string, readonly DiskCheck[]>;
   readonly waits: readonly Wait[];
-  /** The case of all seconds. */
+  /** Returns the case for the whole run, not only its slow seconds. */
   readonly whole: () => Case;
 }
 
@@ -105,7 +105,7 @@ export function caseOf(timeline: Timeline, limits: Thresholds): Case {
 }
 
 function observed(info: MemberInfo, { samples: all, machine, events = [] }: Timeline): Observed {
-  // While this program itself was late, no member was slow.
+  // Subtract etcdmark's own lag, which would otherwise look like a slow member.
   const lagAt = (t: number): number =>
     Math.max(0, ...machine.filter((one) => one.t >= t - 2 && one.t <= t + 1).map(({ lagMs }) => lagMs));
   const samples = all
@@ -150,7 +150,7 @@ function processorOf(answered: readonly MemberSample[]): Processor {
   };
 }
 
-/** Every member counts the same changes. The one that counted most missed none. Logs have the same ones again, with exact times. */
+/** All members count the same leader changes, so the highest count is complete. Changes that are also logged use the log's exact time. */
 function leaderChanges(members: readonly Observed[], events: readonly MemberEvent[]): number[] {
   const perMember = members.map(({ answered }) => {
     const logged = new Set(ofKind(events, 'election', 'planned-election'));
@@ -165,25 +165,25 @@ function leaderChanges(members: readonly Observed[], events: readonly MemberEven
   return [...counted, ...ofKind(events, 'election').map(({ t }) => t)].sort((a, b) => a - b);
 }
 
-/** Between two samples. A damaged file can have any number. */
+/** Caps the leader changes between two samples, because a damaged file can contain any number. */
 const MOST_CHANGES = 10_000;
 
-/** How long before a leader change its cause can lie: an election takes up to two timeouts. */
+/** How long a cause can precede its leader change. An election takes up to two election timeouts. */
 export const BEFORE_CHANGE_S = 4;
 
-/** How many leader changes came right after one of these times. */
+/** Counts the leader changes that came right after one of `times`. */
 export function changesAfter(times: readonly number[], { changes }: Case): number {
   return changes.filter((change) => times.some((t) => t <= change + 1.5 && t >= change - BEFORE_CHANGE_S)).length;
 }
 
 export interface EarlierChanges {
   readonly count: number;
-  /** 0 if unknown. */
+  /** The uptime, or 0 if unknown. */
   readonly upS: number;
   readonly isTooOften: boolean;
 }
 
-/** The leader changes since the members started. A period of Prometheus is asked about by itself. */
+/** Counts leader changes since the members started. Prometheus samples are skipped, because only their time range is of interest. */
 export function earlierChanges({ members, timeline, events, limits }: Case): EarlierChanges | undefined {
   const planned = Math.max(1, ofKind(events, 'planned-election').length);
   const known = members.flatMap(({ answered }) => {
@@ -205,7 +205,7 @@ export function isWatched({ endpoint }: MemberInfo): boolean {
   return endpoint !== '';
 }
 
-/** The id itself for a member that no source names. */
+/** Falls back to the ID if no source has the member's name. */
 export function nameOfId({ members }: Timeline, id: string): string {
   return members.find((member) => member.id === id)?.name ?? id;
 }

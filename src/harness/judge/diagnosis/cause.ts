@@ -1,4 +1,4 @@
-/** Finds the causes of what went wrong in a timeline or in a run, and the one that explains it best. */
+/** Finds and ranks the causes of the problems in a timeline or a run. */
 import type { Verdict } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import { caseOf, type Case, type CauseKind, type Place } from './case.ts';
@@ -21,8 +21,8 @@ import { allDisksPassed, memberDisks } from './member-disk.ts';
 import { slowHandshakes, unexplainedCounts, withoutCause, type NoCause } from './without-cause.ts';
 
 /**
- * The one order of causes. What stops a member altogether comes first, and then what makes other things slow too. A run knows how slow
- * it was, so a cause with `places` counts there only if one of them took half of that time.
+ * The priority of causes. Outages come first, followed by causes that slow other things down. In a run, a cause with
+ * `places` counts only if one of those places accounts for half of the latency.
  */
 const ORDER = [
   { rule: corruptData, isOutage: true },
@@ -48,7 +48,7 @@ const ORDER = [
   { rule: addedLinks, places: ['network'] },
   { rule: slowNetwork, places: ['network'] },
   { rule: distantGenerator },
-  // A disk that failed a check is a cause even if it explains less.
+  // A disk that failed a check is a cause even if it explains less of the latency.
   { rule: slowDisk },
   { rule: shortOfCpu, places: ['cpu'] },
   { rule: busyMachine },
@@ -69,40 +69,43 @@ const ORDER = [
   { rule: doubtfulDisk, places: ['wal'] },
 ] as const;
 
-/** The records of all rules. */
+/** The union of all rules' findings. */
 export type CauseRuling = FlatArray<NonNullable<ReturnType<(typeof ORDER)[number]['rule']>>[], 1>;
 
 interface Row {
   readonly rule: (context: Case) => CauseRuling | CauseRuling[] | undefined;
   readonly places?: readonly Place[];
-  /** It is the answer whatever else happened. */
+  /** This cause ranks first, whatever else happened. */
   readonly isOutage?: true;
-  /** It also makes the syncs of its member slow, maybe by more than was measured. */
+  /** This cause also slows the member's fsyncs, possibly by more than was measured. */
   readonly holdsUp?: true;
 }
 
 const ROWS: readonly Row[] = ORDER;
 
-/** `episode` is the part of a long timeline in which it was found, if the whole time does not show it. */
+/**
+ * `episode` is the window of a long timeline in which the cause was found. It is set only if the whole timeline does
+ * not show the cause.
+ */
 export type Explanation = (CauseRuling | NoCause) & { readonly episode?: Case & { readonly fromS: number } };
 
-/** Each cause once, the best explanation first. If there is none, the one record says whether all was well, or what is in doubt. */
+/** Returns the distinct causes, best explanation first. If there are none, returns one finding: healthy or inconclusive. */
 export function findCauses(context: Case): [Explanation, ...Explanation[]] {
   const whole = rankedCauses(context);
   const outages = ROWS.filter(({ isOutage }) => isOutage).flatMap(({ rule }) => rule(context) ?? []);
   const episodes = worstEpisodes(context).map((one) => whole.find((all) => isSame(all, one)) ?? one);
   const found = [...outages, ...episodes, ...whole];
-  // A doubt of one rule does not hide the cause that a later one finds.
+  // An inconclusive finding from one rule must not hide a definite cause from a later rule.
   const [first = found[0] ?? withoutCause(context), ...others] = found.filter(
     (one, i) => verdictOf(one.cause) === 'fail' && found.findIndex((other) => isSame(other, one)) === i,
   );
   return [first, ...others];
 }
 
-/** What the rules find, each cause once, the best explanation first. */
+/** Applies all rules, and returns the distinct causes, best explanation first. */
 export function rankedCauses(context: Case): CauseRuling[] {
   const { miss, isEpisode } = context;
-  // An inconclusive run first names the time that keeps it from a verdict.
+  // An inconclusive run first names the delay that made it inconclusive.
   const isDoubted = ({ places }: Row): boolean => places !== undefined && places[0] === miss?.doubted;
   const explains = ({ places }: Row): boolean => !miss || !places || places.some((one) => miss.explains(miss.ms[one]));
   const rows = [...ROWS.filter(isDoubted), ...ROWS.filter((row) => explains(row) && !(row.isOutage && isEpisode))];
@@ -120,7 +123,7 @@ export function verdictOf(cause: CauseKind): Verdict {
   return cause === 'none' ? 'pass' : cause === 'unknown' ? 'inconclusive' : 'fail';
 }
 
-/** Whether the best explanation is the disk. Undefined if it is not, but no disk can be ruled out either. */
+/** Whether the disk is the best explanation. Undefined if it is not, but the disks cannot be ruled out either. */
 export function wasItTheDisk(found: readonly Explanation[], context: Case): boolean | undefined {
   const at = found.findIndex(({ cause }) => cause === 'disk' || cause === 'disk-neighbour');
   return at === 0 ? true : at === -1 && allDisksPassed(context) ? false : undefined;
@@ -130,7 +133,10 @@ function isSame(a: Explanation, b: Explanation): boolean {
   return a.cause === b.cause && a.member === b.member;
 }
 
-/** Whether every slow disk belongs to a member that was held up anyway. A pause explains a few long syncs, but not a slow p99. */
+/**
+ * Whether every slow disk belongs to a member that was delayed for another reason. A stall explains a few slow fsyncs,
+ * but not a high p99.
+ */
 function isConsequence(holdUps: readonly CauseRuling[], context: Case): boolean {
   return memberDisks(context).every(
     ({ member, isFault, deciding }) =>
@@ -141,7 +147,7 @@ function isConsequence(holdUps: readonly CauseRuling[], context: Case): boolean 
   );
 }
 
-/** What the parts of a long timeline show: first those with most leader changes, then with most warnings. */
+/** Finds the causes in the windows of a long timeline, ordered by most leader changes, then by most warnings. */
 function worstEpisodes({ timeline: whole, limits }: Case): Explanation[] {
   return episodesOf(whole)
     .map(({ fromT, timeline }) => ({ ...caseOf(timeline, limits), isEpisode: true, fromS: fromT }))

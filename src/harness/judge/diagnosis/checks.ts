@@ -1,4 +1,4 @@
-/** The checks that people otherwise do by hand, each with its verdict and source. */
+/** The cluster health checks, each with a verdict and a source. */
 import type { Ruling } from '../ruling.ts';
 import type { Case } from './case.ts';
 import type { CheckRule, Outcome } from './checks/check.ts';

@@ -1,16 +1,19 @@
-/** Which members were seen, and when. The lines of other programs, such as a kernel log, show no slow sync and no election. */
+/**
+ * Determines which members the data covers, and when. Other logs, such as the kernel's, do not count: they show no slow
+ * fsyncs or elections.
+ */
 import type { SeenTime, Timeline } from '../../results/diagnosis/timeline.ts';
 import { sum } from '../../results/stats/index.ts';
 
-/** kube-apiserver's compactions put a line into etcd's log every five minutes. Two rotated files can be twice that apart. */
+/** kube-apiserver's compactions add a line to etcd's log every five minutes. Two rotated files can be twice that far apart. */
 const MAX_SILENCE_S = 600;
 
 export interface Coverage {
-  /** The time of the member that was seen least. Undefined if no log or metrics of etcd have times. */
+  /** The shortest time covered for any member. Undefined if no etcd log or metrics have timestamps. */
   readonly eachS: number | undefined;
-  /** Members of which only other programs tell. */
+  /** Members that appear only in other programs' logs. */
   readonly unseen: readonly string[];
-  /** Members that were seen for a part of the time, and from when to when. */
+  /** Members that are covered for only part of the period, with their time range. */
   readonly partlySeen: readonly (SeenTime & { readonly seenS: number })[];
 }
 
@@ -25,7 +28,7 @@ export function seenTimes({
   return seen ?? members.map(({ name }) => ({ member: name, t: durationS - observedS, endT: durationS }));
 }
 
-/** For how long some member was seen. Each of them shows the elections of all. */
+/** The time for which at least one member is covered. Any member shows the elections of the whole cluster. */
 export function anySeenS(timeline: Timeline): number {
   return lengthS(seenTimes(timeline));
 }

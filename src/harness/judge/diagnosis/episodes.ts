@@ -1,10 +1,10 @@
-/** Cuts a long timeline into pieces, because ten bad minutes vanish in the percentiles of a night. */
+/** Splits a long timeline into windows, because a short incident vanishes in the percentiles of a whole night. */
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
-/** The time over which etcd's own alerts take their rates. */
+/** The rate window of etcd's published alerts. */
 const EPISODE_S = 300;
 const MOST_EPISODES = 144;
-/** A cause and its effects are logged some seconds apart. */
+/** A cause and its effects can be logged several seconds apart. */
 const MARGIN_S = 30;
 
 export interface Episode {
@@ -12,7 +12,7 @@ export interface Episode {
   readonly timeline: Timeline;
 }
 
-/** They overlap by half. Empty for a short timeline. */
+/** Returns windows that overlap by half. A short timeline is not split. */
 export function episodesOf(timeline: Timeline): Episode[] {
   const { durationS, observedS = durationS, samples, machine, events = [] } = timeline;
   const whole = { ...timeline, gaps: [] };
@@ -32,7 +32,7 @@ export function episodesOf(timeline: Timeline): Episode[] {
         samples: dated.filter(({ t }) => isWithin(t)),
         machine: machine.filter(({ t }) => isWithin(t)),
         events: events.filter(({ t, kind }) => {
-          // Failed scrapes are judged by the samples after them.
+          // Failed scrapes are evaluated against the samples that follow them.
           if (kind === 'down' || kind === 'no-answer') return isWithin(t) && isWithin(t + halfS);
           return kind === 'peer-up' || isWithin(t, kind === 'slow-sync' || kind === 'planned-election' ? MARGIN_S : 0);
         }),

@@ -1,4 +1,4 @@
-/** What the page draws: for each member, when it had which trouble. */
+/** Builds the data for the incident chart: which problem each member had, and when. */
 import type { Case, Observed } from './case.ts';
 import { linkRttOverMs } from '../peer-rtt.ts';
 import { pausesOf } from './causes/pause.ts';
@@ -15,7 +15,7 @@ const EVENTS: Readonly<Record<MarkKind, readonly EventKind[]>> = {
   error: ['corrupt', 'no-space', 'clock-drift', 'start-wait', 'warning'],
 };
 
-/** Marks that are closer than this share of their whole time become one. */
+/** Marks are merged if they are closer than this fraction of the charted period. */
 const RESOLUTION = 1 / 300;
 
 export function incidentOf(context: Case): Incident | undefined {
@@ -47,7 +47,7 @@ function marksOf(observed: Observed, context: Case): Mark[] {
   const member = observed.info.name;
   const logged = MARK_KINDS.flatMap((kind) =>
     ofKind(observed.events, ...EVENTS[kind]).map(({ t, endT, ms = 0 }) => {
-      // etcd logs what was slow when it is over.
+      // etcd logs a slow operation when it ends.
       const beforeS = kind === 'still' || kind === 'error' ? 0 : ms / 1_000;
       return { member, kind, t: t - beforeS, endT, longestMs: ms };
     }),

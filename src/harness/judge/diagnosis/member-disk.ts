@@ -1,4 +1,4 @@
-/** The disk of one member, judged once for the cause, the check and the words "Not the disk". */
+/** Evaluates each member's disk once, for the cause, the health check, and the statement that the disk is not the cause. */
 import {
   addBuckets,
   type Buckets,
@@ -29,42 +29,42 @@ export type DiskFinding =
 export interface MemberDisk {
   readonly member: Observed;
   readonly verdict: Verdict;
-  /** It failed a check, or would have if its member had had it to itself. */
+  /** The disk failed a check, or would have if it were not shared with other members. */
   readonly isFault: boolean;
-  /** The checks with that verdict, and the first of them. A log has none. */
+  /** The IDs of the checks with this verdict. `check` is the first of them, and is undefined for log evidence. */
   readonly deciding: readonly string[];
   readonly check: DiskCheck | undefined;
   readonly finding: DiskFinding;
   readonly worstMs: number;
-  /** Slow commits that do not fail it. */
+  /** A warning about backend commits that are slow, but not slow enough to fail. */
   readonly warning?: DiskCheck | undefined;
 }
 
-/** Fewer slow syncs can be a coincidence. */
+/** Fewer slow fsyncs can be a coincidence. */
 const LEAST_SLOW_SYNCS = 3;
 
-/** Many rules ask. */
+/** Caches the result, because many rules need it. */
 const judged = new WeakMap<Case, MemberDisk[]>();
 
-/** The worst first. A member of which no sync and no commit was seen is left out. */
+/** Returns the disks, worst first. Members without any fsync or commit data are omitted. */
 export function memberDisks(context: Case): MemberDisk[] {
   const disks = judged.get(context) ?? context.members.flatMap((member) => summarize(member, context) ?? []);
   judged.set(context, disks);
   return worstFirst(disks.sort((a, b) => b.worstMs - a.worstMs));
 }
 
-/** Of the first member whose commits are slow, but do not fail it. */
+/** Returns the first warning about backend commits that are slow, but not slow enough to fail. */
 export function commitWarning(context: Case): DiskCheck | undefined {
   return memberDisks(context).find(({ warning }) => warning)?.warning;
 }
 
-/** Logs alone never show that: they have only the syncs of over a second. */
+/** Never true for logs alone, which record only fsyncs over 1 s. */
 export function allDisksPassed(context: Case): boolean {
   const passed = memberDisks(context).filter(({ member, verdict }) => verdict === 'pass' && member.syncs.count > 0);
   return passed.length === context.members.length;
 }
 
-/** Whether the cluster itself noticed a delay. */
+/** Whether the cluster had late heartbeats or leader changes. */
 export function wasDisturbed({ answered }: Observed, { changes, events }: Case): boolean {
   const isLate = answered.some(({ lateHeartbeats }) => lateHeartbeats) || ofKind(events, 'late-heartbeat').length > 0;
   return isLate || changes.length > 0;
@@ -76,7 +76,7 @@ function checksOf(member: Observed, context: Case): readonly DiskCheck[] {
   const limits = {
     thresholds: withTolerance(context.limits, wasDisturbed(member, context)),
     isStrict: context.limits.slowApply.value <= context.limits.backendCommitP99.value,
-    // Too short a timeout is a cause of its own, and no fault of the disk.
+    // An election timeout that is too short is a separate cause, not a disk problem.
     timeouts: { electionTimeoutMs: Math.max(PAUSE_MS, info.local?.electionMs ?? info.electionMs ?? 0) },
   };
   const slices = answered.map(({ t, seconds, syncs, commits }) => ({ fromS: t - seconds, toS: t, syncs, commits }));
@@ -98,7 +98,7 @@ function summarize(member: Observed, context: Case): MemberDisk | undefined {
   const worstMs = Math.max(0, ...checks.map(({ measured = 0 }) => measured));
   const logged = loggedSyncs(member);
   if (logged.length > 0) {
-    // A cut line has no duration.
+    // A truncated line has no duration.
     const { ms } = longestOf(logged)!;
     const finding = { id: 'logged-syncs', count: totalOf(logged), measured: ms } as const;
     const found = { verdict: 'fail', isFault: true, deciding: ['stall'], check: undefined } as const;
@@ -145,7 +145,7 @@ function findingFor(check: DiskCheck, { answered }: Observed): DiskFinding {
   };
 }
 
-/** `--limit walFsyncDegradedP99=…` allows slower syncs as long as they do no harm. Writes may wait for the syncs that are allowed. */
+/** `--limit walFsyncDegradedP99=…` tolerates slower fsyncs as long as they do no harm. The write latency limit is raised to match. */
 function withTolerance(limits: Thresholds, isHarmed: boolean): Thresholds {
   const isGiven = !isHarmed && limits.walFsyncDegradedP99 !== DEFAULT_THRESHOLDS.walFsyncDegradedP99;
   const allowed = isGiven ? limits.walFsyncDegradedP99 : limits.walFsyncHealthyP99;
@@ -161,7 +161,7 @@ function percentileFinding(times: Buckets, verdict: Verdict, limitMs: number, is
   return verdict === 'pass' || isOver ? 'few-slow' : 'same-bucket';
 }
 
-/** Heartbeats that were over a second late. etcd would have logged a sync that took so long, and did not. */
+/** Finds heartbeats that were over 1 s late without a slow fsync nearby. etcd would have logged an fsync that took so long. */
 export function stillHeartbeats({ events }: Observed): MemberEvent[] {
   const syncs = ofKind(events, 'slow-sync');
   return ofKind(events, 'late-heartbeat').filter(
@@ -169,10 +169,10 @@ export function stillHeartbeats({ events }: Observed): MemberEvent[] {
   );
 }
 
-/** Empty if the member as often stood still outside its syncs: then it did so in these too. */
+/** Returns the logged slow fsyncs. Empty if the member stalled just as often outside fsyncs, because stalls then explain these too. */
 export function loggedSyncs(member: Observed): MemberEvent[] {
   const syncs = ofKind(member.events, 'slow-sync');
-  // Its probes of the other members need no disk. If they are late too, a few slow syncs are a consequence.
+  // Peer probes need no disk I/O. If they are late too, a few slow fsyncs are a side effect.
   const isCrawling =
     totalOf(syncs) < LEAST_SLOW_SYNCS &&
     ofKind(member.events, 'late-heartbeat').length > 3 * syncs.length &&

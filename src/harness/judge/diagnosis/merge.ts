@@ -1,4 +1,4 @@
-/** Makes one timeline of those of several sources. */
+/** Merges the timelines of several sources. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import { sum } from '../../results/stats/index.ts';
 import { excuseCacheChecks } from './cache-checks.ts';
@@ -7,7 +7,7 @@ import { withoutPlanned } from './planned.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 import type { MemberInfo } from '../../results/diagnosis/schema.ts';
 
-/** A member keeps the name that it has in the first of them. */
+/** A member keeps its name from the first timeline that has it. */
 export function mergeTimelines(parts: readonly Timeline[]): Timeline {
   const dated = parts.filter(({ isUndated }) => isUndated !== true);
   const startMs = Math.min(...(dated.length > 0 ? dated : parts).map(({ startedAt }) => instantMs(startedAt)));
@@ -46,7 +46,7 @@ export function mergeTimelines(parts: readonly Timeline[]): Timeline {
   return { ...merged, events: excuseCacheChecks(withoutPlanned(merged), members.length) };
 }
 
-/** Adds what is known of a member, and returns its name. */
+/** Merges `member` into `members`, and returns its name there. */
 function join(members: MemberInfo[], member: MemberInfo, shiftS: number): string {
   const moved = { ...member, ...(member.loggedFromT !== undefined && { loggedFromT: member.loggedFromT + shiftS }) };
   const at = members.findIndex(({ id, name }) => (id && member.id ? id === member.id : name === member.name));

@@ -1,4 +1,4 @@
-/** Tells trouble from what every start, orderly stop and transfer of leadership brings with it. */
+/** Filters out the events that accompany every startup, clean shutdown and leader transfer. */
 import {
   groupedBy,
   isNear,
@@ -11,9 +11,9 @@ import { RESTART_S, unfinishedStarts, unloggedStarts, unplannedStops } from './s
 import { finishedWaits, REPEAT_S, startWaits } from './waits.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
-/** etcd waits this long for a transfer of leadership, and for requests at a stop: its request timeout with default flags. */
+/** etcd's default request timeout, which bounds a leader transfer and the draining of requests at shutdown. */
 const HANDOVER_S = 7;
-/** A member probes its peers every 4 s and reports every 5 s, so it complains this long after one is back. */
+/** A member probes its peers every 4 s and reports every 5 s, so warnings continue this long after a peer is back. */
 const PROBE_S = 10;
 
 const OF_PEERS: readonly EventKind[] = ['peer-down', 'peer-lost', 'peer-unreachable', 'dropped'];
@@ -26,7 +26,7 @@ interface Excuse {
   readonly covers: (event: MemberEvent) => boolean;
 }
 
-/** The events in order, with each election once, with unplanned starts as restarts, and without what was planned. */
+/** Returns the sorted events without planned ones. Elections are deduplicated, and unplanned starts become restarts. */
 export function withoutPlanned(timeline: Timeline): MemberEvent[] {
   const given = (timeline.events ?? []).toSorted((a, b) => a.t - b.t);
   const logged = [...unloggedStarts(given), ...given].sort((a, b) => a.t - b.t);
@@ -79,7 +79,7 @@ function excusesOf(life: readonly MemberEvent[], { members }: Timeline): Excuse[
           covers: own([...OF_HANDOVER, ...OF_PEERS]),
         },
         { fromT: t - 1, toT: t + HANDOVER_S, covers: (one) => one.kind === 'no-leader' },
-        // Prometheus may need a minute to notice that it is back.
+        // Prometheus may need a minute to notice that the member is back.
         { fromT: t, toT: backT === undefined ? t + PROBE_S : backT + 60, covers: isAbsence },
       ];
     }
@@ -88,7 +88,7 @@ function excusesOf(life: readonly MemberEvent[], { members }: Timeline): Excuse[
     return [
       { fromT: t - 1, toT: readyT + 1, covers: own(OF_HANDOVER) },
       { fromT: t, toT: t + HANDOVER_S, covers: own(['no-leader']) },
-      // A new member asks one peer after the other.
+      // A new member tries its peers one by one, so some failures are normal.
       { fromT: t, toT: readyT, covers: (one) => one.member === name && one.refusal === 'join' },
       { fromT: t, toT: readyT + PROBE_S, covers: own(OF_PEERS) },
       { fromT: t - RESTART_S, toT: readyT + PROBE_S, covers: isAbsence },
@@ -96,7 +96,7 @@ function excusesOf(life: readonly MemberEvent[], { members }: Timeline): Excuse[
   });
 }
 
-/** k3s complains that it cannot reach its etcd until the start has succeeded. */
+/** Until startup succeeds, k3s warns that it cannot reach its etcd. */
 function waitsOf(events: readonly MemberEvent[]): Excuse[] {
   return finishedWaits(events).map(({ member, t, endT }) => ({
     fromT: t - REPEAT_S,
@@ -105,7 +105,7 @@ function waitsOf(events: readonly MemberEvent[]): Excuse[] {
   }));
 }
 
-/** A third member logs no transfer. But a leader that hands over hangs up after the election, and one that crashes before it. */
+/** Infers leader transfers from a bystander's log. A leader that hands over disconnects after the election; one that crashes, before it. */
 function unloggedTransfers(events: readonly MemberEvent[]): MemberEvent[] {
   const failures = ofKind(events, ...OF_PEERS);
   const returns = ofKind(events, 'peer-up');
@@ -118,7 +118,7 @@ function unloggedTransfers(events: readonly MemberEvent[]): MemberEvent[] {
   });
 }
 
-/** The log of the new leader shows a planned restart as a transfer from a member that leaves and comes back. */
+/** In the new leader's log, a planned restart appears as a transfer from a member that leaves and then returns. */
 function transfersOf(events: readonly MemberEvent[]): Excuse[] {
   const returns = ofKind(events, 'peer-up');
   return ofKind(events, 'transfer').flatMap(({ t, peer }): Excuse[] => {
@@ -130,7 +130,7 @@ function transfersOf(events: readonly MemberEvent[]): Excuse[] {
   });
 }
 
-/** Every member logs the leader of a term, also when it has only started or found the same leader again. */
+/** Deduplicates elections. Every member logs each term's leader, even after merely starting or rediscovering the same leader. */
 function electionsOf(lives: readonly MemberEvent[][], events: readonly MemberEvent[]): MemberEvent[] {
   const afterStart = new Set(lives.flatMap((life) => life.filter((_, i) => life[i - 1]?.kind === 'start')));
   const keyOf = ({ peer, term }: MemberEvent): string => `${peer} ${term}`;
@@ -145,10 +145,10 @@ function electionsOf(lives: readonly MemberEvent[][], events: readonly MemberEve
     groupedBy(ofKind(events, 'election'), keyOf)
       .map(([first]) => first!)
       .sort((a, b) => a.t - b.t)
-      // Only of the first it is unknown whether its term is new.
+      // Only the first election may belong to a term that is not new.
       .filter((first, i) => i > 0 || (lostAt.get(keyOf(first)) ?? Infinity) >= first.t)
       .map((first) => {
-        // Each explains one election.
+        // Each transfer or stop explains one election.
         const reasons = [...handovers].filter((one) => one.t < first.t + 1 && isNear(one, first.t, HANDOVER_S));
         if (reasons[0] !== undefined) handovers.delete(reasons[0]);
         // Without pre-vote, as in etcd 3.4, a member that has waited for the others deposes their first leader.

@@ -1,20 +1,20 @@
-/** Requests that the metrics of a member show as slow. */
+/** Finds slow gRPC calls in a member's metrics. */
 import { addBuckets, countOver, type Buckets } from '../../results/run/buckets.ts';
 import type { Observed } from './case.ts';
 
 /**
- * The slowest first. 150 ms for the p99 is the limit of etcd's own alert etcdGRPCRequestsSlow. Assumed: a thousandth may take
- * longer than the default election timeout.
+ * The limits, highest first. 150 ms is the p99 threshold of etcd's etcdGRPCRequestsSlow alert. Assumed: 0.1% of calls
+ * may take longer than the default election timeout.
  */
 const LIMITS = [
   { ms: 1_000, share: 0.001 },
   { ms: 150, share: 0.01 },
 ];
 
-/** Assumed: a start makes fewer calls slow. Of a method that is seldom called, it is enough that most are. */
+/** Assumed: a startup causes fewer slow calls. For a rarely called method, it is enough that most calls are slow. */
 const MIN_SLOW_CALLS = 10;
 
-/** These wait for another client, or go through the whole database. */
+/** These methods wait for another client or scan the whole database. */
 const SLOW_BY_DESIGN = ['Lock', 'Campaign', 'Defragment', 'Compact', 'Hash', 'HashKV'];
 
 /** `slow` of `count` calls took over `overMs`. */
@@ -26,7 +26,7 @@ export interface SlowCalls {
   readonly overMs: number;
 }
 
-/** The method with most slow calls first. */
+/** Lists the slow methods, most slow calls first. */
 export function slowCalls({ info, answered }: Observed): SlowCalls[] {
   // Without `--metrics extensive`, etcd times only its reads.
   const samples = answered.map(({ callTimes, rangeTimes }): Readonly<Record<string, Buckets | undefined>> => ({

@@ -1,4 +1,4 @@
-/** The timeouts that outlast the stalls of a slow disk, by the rule of probes and runs. */
+/** Computes timeouts that would survive a slow disk's stalls, with the same rule as probes and runs. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { longestOf } from '../../results/diagnosis/events.ts';
 import { latencyOfBuckets } from '../../results/run/buckets.ts';
@@ -8,7 +8,7 @@ import { plannedTimeouts } from '../timeouts.ts';
 import type { Case, Observed } from './case.ts';
 import { loggedSyncs, memberDisks } from './member-disk.ts';
 
-/** Undefined if the present timeouts outlast them. Unknown ones are taken for etcd's defaults. */
+/** Returns undefined if the current timeouts suffice. Unknown timeouts are assumed to be etcd's defaults. */
 export function stallTimeouts(context: Case): Record<'stallMs' | 'heartbeatMs' | 'electionMs', number> | undefined {
   const faulty = memberDisks(context).filter(({ isFault }) => isFault);
   const stallMs = Math.max(0, ...faulty.map(({ member }) => longestSyncMs(member)));
@@ -21,7 +21,7 @@ export function stallTimeouts(context: Case): Record<'stallMs' | 'heartbeatMs' |
   return timeouts.electionMs > plannedTimeouts(0, 0, settings).electionMs ? { stallMs, ...timeouts } : undefined;
 }
 
-/** A log has the time itself, and a histogram an upper bound. */
+/** A log gives the exact duration, and a histogram gives an upper bound. */
 function longestSyncMs(member: Observed): number {
   const [leastMs = 0, mostMs = 0] =
     longestMs(...member.answered.map(({ syncs }) => syncs && latencyOfBuckets(syncs))) ?? [];

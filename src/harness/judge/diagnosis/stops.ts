@@ -1,34 +1,34 @@
-/** Tells a planned restart from a restart loop and from a member that stays down. */
+/** Distinguishes a planned restart from a restart loop and from a member that stays down. */
 import { hasDetail, groupedBy, ofKind, totalOf, type MemberEvent } from '../../results/diagnosis/events.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Timeline } from '../../results/diagnosis/timeline.ts';
 
-/** Assumed: a planned restart, even of the machine, is over after this time. */
+/** Assumed: a planned restart, even a reboot, finishes within this time. */
 export const RESTART_S = 600;
 
 /**
- * Assumed: nobody plans so many starts. A failing liveness probe stops a member in good order, and the kubelet waits up to five
- * minutes before each start.
+ * Assumed: this many starts are never planned. A failing liveness probe shuts a member down cleanly, and the kubelet
+ * waits up to five minutes before each restart.
  */
 const LOOPS = [
   { starts: 4, withinS: 3_600 },
   { starts: 8, withinS: 86_400 },
 ];
 
-/** Several stops within this time count as one. */
+/** The downtime of stops within this interval is added up. */
 const TOGETHER_S = 3_600;
 
-/** Assumed: a member that logs later than this after a stop runs again. systemd kills it after 90 s. */
+/** Assumed: a member that logs this long after a stop is running again. systemd kills a stopping process after 90 s. */
 const STOPPING_S = 120;
 
-/** The journal cuts its stamps to whole seconds. */
+/** The journal truncates timestamps to whole seconds. */
 export const STAMP_S = 1;
 
-/** A tail of a log can begin during a start, after the line that announces it. `events` are in order. */
+/** Infers starts from logs that begin mid-startup, after the line that announces the start. `events` must be sorted. */
 export function unloggedStarts(events: readonly MemberEvent[]): MemberEvent[] {
   return groupedBy(ofKind(events, 'start', 'starting', 'stop'), ({ member }) => member).flatMap((turns) =>
     turns.flatMap((turn, i) => {
-      // Another file can have that line.
+      // Another file may contain the announcement.
       const isAnnounced =
         (turns[i - 1]?.kind ?? 'stop') !== 'stop' || (turns[i + 1]?.kind === 'start' && turns[i + 1]!.t < turn.t + 1);
       return turn.kind === 'starting' && !isAnnounced ? [{ ...turn, kind: 'start' as const }] : [];
@@ -36,7 +36,10 @@ export function unloggedStarts(events: readonly MemberEvent[]): MemberEvent[] {
   );
 }
 
-/** The last start of a member, if it has not found a leader. It failed if etcd closed without being told to. `events` are in order. */
+/**
+ * Finds each member's last start if it never found a leader. The start failed if etcd shut down without a signal.
+ * `events` must be sorted.
+ */
 export function unfinishedStarts(events: readonly MemberEvent[], { samples }: Timeline): MemberEvent[] {
   return groupedBy(events, ({ member }) => member).flatMap((own): MemberEvent[] => {
     const start = ofKind(own, 'start').at(-1);
@@ -52,7 +55,7 @@ export function unfinishedStarts(events: readonly MemberEvent[], { samples }: Ti
   });
 }
 
-/** The stops that are trouble, each until the next start. `events` are in order. */
+/** Finds the stops that count as problems. Each lasts until the next start. `events` must be sorted. */
 export function unplannedStops(events: readonly MemberEvent[]): MemberEvent[] {
   const turns = ofKind(events, 'start', 'unit-start', 'stop', 'log-end');
   return groupedBy(turns, ({ member }) => member).flatMap((life) => {
@@ -72,13 +75,13 @@ export function unplannedStops(events: readonly MemberEvent[]): MemberEvent[] {
   });
 }
 
-/** The stop with which the log of a member ends. `events` are its own, in order. */
+/** Returns the stop that ends a member's log, if any. `events` must be that member's, sorted. */
 export function lastStop(events: readonly MemberEvent[]): MemberEvent | undefined {
   const last = stopsOf(events).at(-1);
   return last?.isOver === false ? last : undefined;
 }
 
-/** `events` are those of one member. systemd's counter also has the restarts before the log begins. */
+/** `events` must be one member's. systemd's counter also includes restarts from before the log begins. */
 export function systemdRestarts(events: readonly MemberEvent[]): number {
   const restarts = ofKind(events, 'unit-restart');
   return Math.max(totalOf(restarts), restarts.at(-1)?.restarts ?? 0);
@@ -92,7 +95,7 @@ function stopsOf(life: readonly MemberEvent[]): MemberEvent[] {
   for (const event of life) {
     const { kind, t } = event;
     const isStart = kind === 'start' || kind === 'unit-start';
-    // If the start is not in the log, nobody knows how long the member was down.
+    // If the start is not in the log, the downtime is unknown.
     const runsAgain = (kind === 'stop' || kind === 'log-end') && t > (open?.t ?? t) + STOPPING_S;
     if (open !== undefined && (isStart || runsAgain)) {
       close(open, isStart ? t : open.t, true);

@@ -1,4 +1,4 @@
-/** The figures of a diagnosis that no rule judges. */
+/** Computes the descriptive statistics of a diagnosis, which affect no verdict. */
 import { instantMs, instantText } from '../../../common/base/instant.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { longestOf, ofKind, totalOf } from '../../results/diagnosis/events.ts';
@@ -36,7 +36,7 @@ export function summarizeSeries({ timeline: { samples }, changes }: Case, startT
   };
 }
 
-/** `logs` is the part of the case that came from logs. */
+/** `logs` is the timeline that came from log files. */
 export function summarizeLogs(logs: Timeline, { events }: Case): LogSummary {
   const { startedAt, durationS, logLines = 0, usedLogs = [], isUndated } = logs;
   const [syncs, requests] = [ofKind(events, 'slow-sync'), ofKind(events, 'slow-request', 'large-read', 'cache-check')];

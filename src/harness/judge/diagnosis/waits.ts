@@ -1,16 +1,16 @@
-/** Tells a start that k3s, RKE2 or Talos wait for in vain from one that only takes its time. */
+/** Distinguishes a stuck k3s, RKE2 or Talos startup from one that is merely slow. */
 import { groupedBy, ofKind, totalOf } from '../../results/diagnosis/events.ts';
 import type { MemberEvent, Obstacle } from '../../results/diagnosis/events.ts';
 import { RESTART_S } from './stops.ts';
 
-/** k3s repeats a wait at least every 35 s: its check takes up to 30 s, and comes again after 5 s. */
+/** k3s repeats a wait message at least every 35 s: its check takes up to 30 s, and is retried after 5 s. */
 export const REPEAT_S = 35;
-/** Assumed: after this time without a wait, the next one belongs to another try. */
+/** Assumed: after a gap this long, the next wait belongs to a new attempt. */
 const PAUSE_S = 120;
-/** Assumed: a running k3s also waits for small things, but for less than this. */
+/** Assumed: a running k3s also logs minor waits, but they are shorter than this. */
 const SMALL_WAIT_S = 10;
 
-/** Time does not remove these obstacles. Assumed: one that shows so many times is no accident of a start. */
+/** Errors that waiting cannot fix. Assumed: an error that occurs this many times is not a transient of startup. */
 const DECISIVE_COUNTS: Readonly<Partial<Record<Obstacle, number>>> = {
   'other-address': 3,
   'not-member': 3,
@@ -19,20 +19,20 @@ const DECISIVE_COUNTS: Readonly<Partial<Record<Obstacle, number>>> = {
   'given-up': 1,
 };
 
-/** Waits in a row on one machine, and the success that ended them. */
+/** Consecutive waits on one host, and the success that ended them. */
 interface Waiting {
   readonly waits: readonly MemberEvent[];
   readonly ready: MemberEvent | undefined;
-  /** Before them, etcd was ready. */
+  /** etcd had been ready before these waits. */
   readonly wasReady: boolean;
 }
 
-/** Whether more time would not have helped. `wait` is of the kind `start-wait`. */
+/** Whether waiting longer would not have helped. The event must be a `start-wait`. */
 export function isStuck({ t, endT, wait }: MemberEvent): boolean {
   return wait?.awaited !== 'kubernetes' && (wait?.isDecisive === true || endT - t >= RESTART_S);
 }
 
-/** The waits that are trouble: those without a success, and those that took longer than a restart may. */
+/** Finds the waits that count as problems: those that never succeeded, and those that took longer than a planned restart. */
 export function startWaits(events: readonly MemberEvent[]): MemberEvent[] {
   return byHost(events).flatMap((own) => {
     const all = waitingsIn(own);
@@ -45,7 +45,7 @@ export function startWaits(events: readonly MemberEvent[]): MemberEvent[] {
   });
 }
 
-/** From the first wait for etcd to its success, for each start that had both. */
+/** Returns the span from the first wait for etcd to its success, for each start that logged both. */
 export function finishedWaits(events: readonly MemberEvent[]): MemberEvent[] {
   return byHost(events)
     .flatMap(waitingsIn)
@@ -55,7 +55,7 @@ export function finishedWaits(events: readonly MemberEvent[]): MemberEvent[] {
     });
 }
 
-/** The last start on each machine after which etcd was ready, from its first wait. */
+/** Returns the last successful start on each host, from its first wait until etcd was ready. */
 export function goodStarts(events: readonly MemberEvent[]): MemberEvent[] {
   return byHost(events).flatMap((own) => {
     const starts = waitingsIn(own).filter(({ ready }) => ready?.wait?.awaited === 'etcd');
@@ -65,14 +65,14 @@ export function goodStarts(events: readonly MemberEvent[]): MemberEvent[] {
   });
 }
 
-/** Each in order. Stamps have whole seconds or are missing, so the place in the file decides between equal ones. */
+/** Groups and sorts the events by host. Timestamps are coarse or missing, so line numbers break ties. */
 function byHost(events: readonly MemberEvent[]): MemberEvent[][] {
   return groupedBy(ofKind(events, 'waiting', 'ready', 'launch', 'state-end'), ({ wait }) => wait?.host).map((own) =>
     own.sort((a, b) => a.endT - b.endT || (a.wait?.line ?? 0) - (b.wait?.line ?? 0)),
   );
 }
 
-/** A ready etcd ends all waits. Its pod and its temporary copy are only steps to that, and end only their own. */
+/** A ready etcd ends all waits. The etcd pod and the temporary etcd are intermediate steps, and end only their own waits. */
 function waitingsIn(own: readonly MemberEvent[]): Waiting[] {
   const all: Waiting[] = [];
   let waits: MemberEvent[] = [];
@@ -80,7 +80,7 @@ function waitingsIn(own: readonly MemberEvent[]): Waiting[] {
   for (const event of own) {
     const awaited = event.wait?.awaited;
     if (event.kind === 'launch' || (event.kind === 'waiting' && awaited === 'etcd')) isUp = false;
-    // What a running Kubernetes waits for is no part of its start.
+    // Waits of an already running Kubernetes are not part of its startup.
     if (event.kind === 'waiting' && !(isUp && awaited === 'kubernetes')) waits.push(event);
     if (event.kind !== 'ready') continue;
     const isStep = awaited === 'pod' || awaited === 'copy';
@@ -97,7 +97,7 @@ function forEtcd(waits: readonly MemberEvent[]): MemberEvent[] {
   return waits.filter(({ wait }) => wait?.awaited !== 'kubernetes');
 }
 
-/** A machine that was off in between did not wait in that time. */
+/** Splits waits into attempts, so that time in which the host was off does not count as waiting. */
 function triesIn(waits: readonly MemberEvent[]): MemberEvent[][] {
   const tries: MemberEvent[][] = [];
   for (const [i, wait] of waits.entries()) {
@@ -107,7 +107,7 @@ function triesIn(waits: readonly MemberEvent[]): MemberEvent[][] {
   return tries;
 }
 
-/** Talos has the same words for an etcd that fails while it runs. */
+/** Talos logs the same messages for an etcd that fails after a successful start. */
 function breakdown({ waits: [first], wasReady }: Waiting): MemberEvent[] {
   const obstacle = first?.wait?.obstacle;
   return wasReady && (obstacle === 'unhealthy' || obstacle === 'exits') ? [{ ...first!, kind: 'warning' }] : [];
@@ -116,7 +116,7 @@ function breakdown({ waits: [first], wasReady }: Waiting): MemberEvent[] {
 function openWait(waits: readonly MemberEvent[], own: readonly MemberEvent[]): MemberEvent[] {
   const ofEtcd = forEtcd(waits);
   if (ofEtcd.length > 0) {
-    // A state of Talos holds until it logs the next one.
+    // A Talos state lasts until the next state is logged.
     const stateEndT = ofKind(own, 'state-end').at(-1)?.endT;
     const found = summaryOf(ofEtcd);
     const tries = triesIn(ofEtcd);
@@ -131,7 +131,7 @@ function lasts(waits: readonly MemberEvent[]): boolean {
   return waits.at(-1)!.endT - waits[0]!.t >= RESTART_S;
 }
 
-/** One event for all, with the line that tells most about how they ended. */
+/** Merges the waits into one event, with the line that best explains how they ended. */
 function summaryOf(waits: readonly MemberEvent[]): MemberEvent {
   const told = waits.filter(({ wait }) => wait?.isReminder !== true);
   const last = told.at(-1) ?? waits.at(-1)!;
@@ -140,7 +140,7 @@ function summaryOf(waits: readonly MemberEvent[]): MemberEvent {
   );
   const countOf = ({ wait }: MemberEvent): number => totals.get(wait?.obstacle) ?? 0;
   const neededOf = ({ wait }: MemberEvent): number | undefined => wait?.obstacle && DECISIVE_COUNTS[wait.obstacle];
-  // Several loops write in turns, and a single line is overtaken by the next state.
+  // Several retry loops log in turn, and a line that occurs only once is superseded by the next state.
   const recent = told.filter((one) => one === last || (one.endT >= last.endT - REPEAT_S && countOf(one) > 1));
   const lasting = recent.findLast((one) => neededOf(one) !== undefined && (one === last || neededOf(one)! > 1));
   const shown = lasting ?? recent.findLast(({ wait }) => wait?.obstacle) ?? last;

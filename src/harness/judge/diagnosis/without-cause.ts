@@ -1,4 +1,4 @@
-/** The answer if no rule finds a cause. It is `none` only if the data could have shown trouble, and shows none. */
+/** Decides the result if no rule finds a cause. The cause is `none` only if the data could have revealed a problem and shows none. */
 import {
   hasDetail,
   longestOf,
@@ -22,7 +22,7 @@ import { lastStop } from './stops.ts';
 import { goodStarts } from './waits.ts';
 import type { Gap, MemberSample } from '../../results/diagnosis/timeline.ts';
 
-/** What would decide: a look at something that the log hints at, or a source that is missing. */
+/** A step that would settle the question: following a hint from the log, or adding a missing source. */
 export type Remedy = (typeof HINTS)[number][1] | 'whole-log' | 'add-metrics' | 'add-logs' | 'watch-there';
 export type Counter = (typeof COUNTED)[number][0];
 
@@ -35,7 +35,7 @@ type MissingData =
       { on: string[]; failed: MemberSample[]; remedy: 'metrics-endpoints' | 'wal-metric' }
     >;
 
-/** `on` is where it showed. No member is blamed. */
+/** An inconclusive finding. `on` is where the symptom appeared; no member is blamed. */
 export type Doubt =
   | MissingData
   | FoundInCluster<'nothing-read' | 'hidden-members', { silent: Silent[] }>
@@ -51,19 +51,19 @@ export type Doubt =
 
 export interface Healthy {
   readonly coverage: Coverage;
-  /** Members with a few syncs that took as long as a heartbeat. */
+  /** Members with a few fsyncs that took at least a heartbeat interval. */
   readonly withHiccups: readonly string[];
-  /** The bound of the slowest p99 of the WAL syncs, if it is within the limit. */
+  /** An upper bound for the highest WAL fsync p99, if that is within the limit. */
   readonly syncUnderMs: number | undefined;
   readonly commitWarning: DiskCheck | undefined;
-  /** Members whose metrics have WAL syncs, but no commits. */
+  /** Members whose metrics include WAL fsyncs but no backend commits. */
   readonly withoutCommits: readonly string[];
   readonly unseenPeers: readonly string[];
-  /** Stops with which a log ends. */
+  /** Stops that end a member's log. */
   readonly stops: readonly MemberEvent[];
 }
 
-/** `missing` is the first thing to mend, whatever else is in doubt. */
+/** `missing` is the data to supply first, whatever else is inconclusive. */
 export type NoCause = (Doubt | FoundInCluster<'healthy', Healthy>) & { readonly missing?: MissingData | undefined };
 
 const DOUBTS: readonly ((context: Case) => Doubt | undefined)[] = [
@@ -88,7 +88,7 @@ export function withoutCause(context: Case): NoCause {
   return {
     id: 'healthy',
     cause: 'none',
-    // A hiccup among few syncs passes, but is their p99.
+    // One outlier among few fsyncs passes the checks, although it is their p99.
     syncUnderMs: underMs > 0 && underMs <= limits.walFsyncHealthyP99.value ? underMs : undefined,
     coverage: coverageOf(timeline),
     withHiccups: names(members.filter(({ syncs }) => longestMs(syncs) >= limits.heartbeatDefault.value)),
@@ -97,7 +97,7 @@ export function withoutCause(context: Case): NoCause {
     withoutCommits: names(
       members.filter(({ syncs, answered }) => syncs.count > 0 && answered.every(({ commits }) => !commits)),
     ),
-    // A log cannot show whether its member came back. A sample can.
+    // A log cannot show whether its member came back, but a later sample can.
     stops: members.flatMap(({ events, answered }) => {
       const stop = lastStop(events);
       return stop === undefined || answered.some(({ t }) => t > stop.t) ? [] : stop;
@@ -105,7 +105,7 @@ export function withoutCause(context: Case): NoCause {
   };
 }
 
-/** The ids of members that the given ones speak of. A member without an id can be one of them. */
+/** Lists the IDs of peers that the given members mention but the data lacks. A given member with an unknown ID may be one of them. */
 export function unseenPeers({
   members,
   samples,
@@ -115,7 +115,7 @@ export function unseenPeers({
     ...samples.flatMap(({ roundTrips, heardBytes }) => Object.keys({ ...roundTrips, ...heardBytes })),
     ...events.flatMap(({ peer }) => peer ?? []),
   ]);
-  // etcd counts the bytes of a member that it has not identified yet under the id 0.
+  // etcd counts traffic from a peer that it has not identified yet under ID 0.
   const unseen = [...ids].filter((peer) => peer !== '0' && members.every(({ id }) => id !== peer));
   return unseen.length > members.filter(({ id }) => id === undefined).length ? unseen : [];
 }
@@ -130,7 +130,7 @@ function silentMembers({ members, timeline }: Case): Silent[] {
 }
 
 function missingSources({ events, timeline: { logLines = 0, samples, members } }: Case): Remedy[] {
-  // etcd answers for its metrics only after its start.
+  // etcd serves metrics only after startup, so only logs can help.
   if (ofKind(events, 'unfinished-start').length > 0) return ['whole-log'];
   const hasAllLogs =
     logLines > 0 && members.length > 1 && members.every(({ loggedFromT }) => loggedFromT !== undefined);
@@ -162,7 +162,7 @@ function unexplainedChanges(context: Case): Doubt | undefined {
   return { id: 'unexplained-changes', cause, count, isSinceStart, remedies };
 }
 
-/** What the kind and the details of an event hint at, for trouble that is none of the causes. */
+/** Maps event kinds and details to next steps, for problems that match no cause. */
 const HINTS = [
   ['clock-drift', 'compare-clocks'],
   ['expired-certificate', 'renew-certificates'],
@@ -180,7 +180,7 @@ function unexplainedEvents(context: Case): Extract<Doubt, { id: 'unexplained-eve
     (one) => !rare.includes(one) && ofKind(events, one).length > 0,
   );
   if (kinds[0] === undefined) return undefined;
-  // One slow request can be logged in three ways, and only one of them may show how slow it was.
+  // One slow request can be logged in three ways, and possibly only one of them has its full duration.
   const slow = kinds.filter((one) => ['slow-request', 'slow-answer', 'slow-trace'].includes(one));
   const isShort = slow.includes(kinds[0]) && (longestOf(ofKind(events, kinds[0]))?.ms ?? 0) < RARE.longestMs;
   const slowest = longestOf(ofKind(events, ...slow));
@@ -194,13 +194,13 @@ function unexplainedEvents(context: Case): Extract<Doubt, { id: 'unexplained-eve
   return { id: 'unexplained-events', cause, kind, count: totalOf(found), on, worst: longestOf(found)!, remedies };
 }
 
-/** Assumed: healthy members log a few slow requests, but none that etcd would repeat (after 500 ms), and mostly other lines. */
+/** Assumed: a healthy member's log has only a few slow requests, none of which is slow enough for etcd to retry it (500 ms). */
 const RARE = { inAMinute: 5, longestMs: 500, shareOfLines: 0.25 };
 
-/** Each step of a slow request can log a trace. A write of 100 to 300 ms logs nothing else. */
+/** Each step of a slow request can log a trace. A write that takes 100 to 300 ms logs nothing else. */
 const TRACES_PER_REQUEST = 4;
 
-/** The kinds if they are rare together, and otherwise none. */
+/** Returns `kinds` if their events together are rare, and an empty list otherwise. */
 function rareKinds(
   { events, timeline: { logLines = 0 } }: Case,
   kinds: TroubleKind[],
@@ -213,7 +213,7 @@ function rareKinds(
   return areFew && slow.every(({ ms = Infinity }, i) => ms < RARE.longestMs && minuteFrom(i) <= most) ? kinds : [];
 }
 
-/** Assumed: up to this many in an hour can be chance. A leader counts a late heartbeat once for each follower. */
+/** Assumed: up to this many per hour can be chance. A leader counts a late heartbeat once per follower. */
 const COUNTED = [
   ['leaderless', 0, (one) => Number(one.hasLeader === false && (one.leadersSeen !== 0 || one.source !== 'prometheus'))],
   ['lateHeartbeats', 6, ({ lateHeartbeats }) => lateHeartbeats],
@@ -243,7 +243,7 @@ export function unexplainedCounts(context: Case): Doubt | undefined {
   return undefined;
 }
 
-/** The histogram cannot tell slow new connections from a link that is slow for a part of the time, so neither is named as the cause. */
+/** The histogram cannot distinguish slow new connections from an intermittently slow link, so neither is named as the cause. */
 export function slowHandshakes(context: Case): Doubt | undefined {
   const [tail] = slowTails(context);
   const limitMs = MAX_HANDSHAKE_ROUND_TRIPS * context.limits.peerRttP99.value;
@@ -264,7 +264,7 @@ function missingData({ members, events, timeline: { gaps = [], logLines = 0 } }:
   if (gaps[0] !== undefined) return { id: 'gap', cause, gap: gaps[0], starts: logLines > 0 ? [] : goodStarts(events) };
   const blind = members.filter(({ answered, syncs }) => {
     if (answered.at(-1)?.metricsError !== undefined) return true;
-    // A member syncs when it starts, so only a watched time can be without any.
+    // A member fsyncs at startup, so cumulative metrics always have some. Only a sampled interval can have none.
     return answered.length > 0 && syncs.count === 0 && answered.every((one) => !one.syncs || one.source === 'saved');
   });
   if (blind.length === 0) return undefined;

@@ -16,7 +16,7 @@ const STYLES: Readonly<Record<MarkKind, { readonly label: string; readonly colou
 const PLANNED = { letter: 'P', label: 'planned or startup election' };
 const [NAME_PX, ROW_PX] = [24, 12];
 
-/** One lane for each member, with one row for each kind of trouble. */
+/** Draws one lane per member, with one row per event type. */
 export function incidentChart({ members, incident }: Diagnosis): Chart | undefined {
   if (incident === undefined || incident.marks.length + incident.elections.length === 0) return undefined;
   const { startedAt, marks } = incident;
@@ -81,7 +81,7 @@ export function incidentChart({ members, incident }: Diagnosis): Chart | undefin
   });
 }
 
-/** The time around the trouble, which may be minutes in a log of weeks. */
+/** Zooms in on the incident, which may span minutes in a log that spans weeks. */
 function shownTime({ marks, elections, durationS }: Incident): [number, number] {
   const times = [
     ...marks.flatMap(({ t, endT }) => [t, endT]),
@@ -95,7 +95,7 @@ function shownTime({ marks, elections, durationS }: Incident): [number, number] 
 const DAY_S = 86_400;
 const TICKS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200];
 
-/** An x axis of seconds from `startedAt`, labelled with round times of the clock in UTC. */
+/** An x axis in seconds from `startedAt`, labeled with round UTC times. */
 export function clockX(startedAt: string, domain: readonly [number, number], width: WidthName): object {
   const startS = Date.parse(startedAt) / 1_000;
   const roughS = (domain[1] - domain[0]) / (width === 'wide' ? 8 : 3);

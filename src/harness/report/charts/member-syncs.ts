@@ -6,7 +6,7 @@ import { type Chart, SERIES } from './draw.ts';
 import { clockX } from './incident.ts';
 import { EVENT_MARKS, MOST_POINTS, TABLE_ROWS, withMarks } from './time.ts';
 
-/** The longest sync of every member in each sample. Points, because a line would run through a pause. */
+/** Plots each member's slowest fsync per sample. Uses points, because a line would hide the gap during a stall. */
 export function syncChart({ members, series, startedAt, durationS }: Diagnosis): Chart | undefined {
   if (series === undefined) return undefined;
   const shown = members.slice(0, SERIES.length);

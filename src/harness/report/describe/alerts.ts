@@ -1,4 +1,4 @@
-/** Alerts for Prometheus. On a terminal, they are a rule file and nothing else. */
+/** Describes the Prometheus alerts. On a terminal, the output is only the rule file. */
 import { countOf } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, paste } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';

@@ -1,4 +1,4 @@
-/** Why a cluster is slow: the cause, what to do, the evidence and the checks. */
+/** Describes a diagnosis: the cause, next steps, evidence and health checks. */
 import { isWatched } from '../../judge/diagnosis/case.ts';
 import type { Check, Diagnosis } from '../../results/diagnosis/schema.ts';
 import { OBJECTS } from '../../judge/diagnosis/checks/database.ts';
@@ -47,7 +47,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
     second: rest === undefined ? undefined : { text: rest },
   };
   const toDo = whatToDo(steps);
-  // A watch without end prints one of these whenever the cause changes.
+  // `--watch` prints one such result whenever the cause changes.
   if ('at' in diagnosis) {
     return [
       inShort(line(`${diagnosis.at.slice(11, 19)} ${MARKS[verdict].sign} ${text}`)),
@@ -63,7 +63,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
     const next = steps.slice(0, 1).map((step) => `Next: ${clauseOf(step)}`);
     return answer({ ...head, partial, about, checks: checkRows(checks), notes, next });
   }
-  // People want to see how many objects there are, and not only that they were counted.
+  // The object counts are shown even though that check always passes.
   const passed = checks.filter(
     (check) => check.verdict === 'pass' && check.name !== OBJECTS && check.isLimited !== true,
   );
@@ -89,7 +89,7 @@ export function describeDiagnosis(diagnosis: ResultOf<'diagnosis'>, { summary }:
   ];
 }
 
-/** The failed checks with their figures, and one row each for the others. A check that the data cannot answer is among the details. */
+/** Returns a row for each of the first failed checks, and one summary row per verdict for the rest. */
 function checkRows(checks: readonly Check[], mostFailed = 3): CheckRow[] {
   const failed = checks.filter(({ verdict }) => verdict === 'fail').slice(0, mostFailed);
   const rest = VERDICTS.flatMap((verdict) => {

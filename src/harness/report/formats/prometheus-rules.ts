@@ -1,4 +1,4 @@
-/** Alerts as a rule file of Prometheus. */
+/** Formats alerts as Prometheus rules. */
 import { stringify } from 'yaml';
 import type { Alert } from '../../results/documents.ts';
 
@@ -13,12 +13,11 @@ function ruleGroups(all: readonly Alert[]): object {
   return { groups: [{ name: 'etcdmark', rules }] };
 }
 
-/** A rule file of Prometheus. */
 export function rulesText(all: readonly Alert[]): string {
   return stringify(ruleGroups(all), { lineWidth: 0 });
 }
 
-/** The same rules for the Prometheus operator, which selects them by `labels`. */
+/** Wraps the rules in a PrometheusRule, which the Prometheus Operator selects by `labels`. */
 export function prometheusRuleText(all: readonly Alert[], labels: readonly (readonly [string, string])[]): string {
   const metadata = { name: 'etcdmark', ...(labels.length > 0 && { labels: Object.fromEntries(labels) }) };
   const head = { apiVersion: 'monitoring.coreos.com/v1', kind: 'PrometheusRule', metadata };

@@ -1,7 +1,7 @@
-/** What happened at a known time: what a member logged, or a scrape that failed. */
+/** Timestamped events: log messages and failed scrapes. */
 import { sum } from '../stats/index.ts';
 
-/** Each kind of trouble with the words for one of it, the most telling first. */
+/** The display name of each kind of problem, most significant first. */
 export const TROUBLES = {
   corrupt: 'corruption error',
   'disk-error': 'disk error',
@@ -35,10 +35,10 @@ export const TROUBLES = {
 
 export type TroubleKind = keyof typeof TROUBLES;
 /**
- * `starting`: a log begins during a start. `unit-start`: systemd starts the member. `log-end`: its last line in a file, with the time
- * for which a journal goes on without it. `launch`: k3s or RKE2 begins its start. `waiting`, `ready`: they or Talos wait for something,
- * or have it. `state-end`: the last line of Talos, up to which its last state holds. `cache-check`: a large
- * read that kube-apiserver sends by itself, and that was quick.
+ * `starting`: the log begins mid-startup. `unit-start`: systemd starts the member. `log-end`: a member's last line in a
+ * file, with the time for which the journal continues. `launch`: k3s or RKE2 begins its startup. `waiting`, `ready`:
+ * k3s, RKE2 or Talos is waiting for something, or has it. `state-end`: the last Talos line, up to which the last state
+ * holds. `cache-check`: a fast large read that kube-apiserver sends by itself.
  */
 type OrdinaryKind =
   | 'start'
@@ -72,10 +72,10 @@ export type Refusal =
   | 'certificate'
   | 'access';
 
-/** `copy` is the temporary etcd of a start, `pod` that of etcd in RKE2, and `kubernetes` all that is not etcd. */
+/** `copy` is the temporary etcd at startup, `pod` is RKE2's etcd pod, and `kubernetes` is anything other than etcd. */
 export type Goal = 'copy' | 'pod' | 'etcd' | 'kubernetes';
 
-/** Why a wait goes on. */
+/** Why a wait continues. */
 export type Obstacle =
   | 'other-address'
   | 'not-member'
@@ -88,20 +88,20 @@ export type Obstacle =
   | 'exits'
   | 'unhealthy';
 
-/** What k3s, RKE2 or Talos wait for. */
+/** What k3s, RKE2 or Talos is waiting for. */
 export interface Wait {
   readonly awaited: Goal;
   readonly obstacle?: Obstacle | undefined;
-  /** The line only says that the wait goes on. */
+  /** The line only says that the wait continues. */
   readonly isReminder?: boolean;
-  /** Its obstacle showed often enough to be why the start fails. */
+  /** The obstacle occurred often enough to be the reason for the failed start. */
   readonly isDecisive?: boolean;
-  /** The machine, or else the file, and the number of the line in it. */
+  /** The host, or else the file. `line` is the line number in the file. */
   readonly host: string;
   readonly line: number;
 }
 
-/** `closed-itself`: a stop without a signal. */
+/** `closed-itself` means a shutdown without a signal. */
 export type Detail =
   | 'timeout'
   | 'expired-certificate'
@@ -116,35 +116,35 @@ export type Detail =
 
 export interface Happening {
   readonly kind: EventKind;
-  /** How long it took. For a heartbeat: how late it was. */
+  /** The duration. For a heartbeat, how late it was. */
   readonly ms?: number | undefined;
   readonly bytes?: number | undefined;
-  /** The kind of Kubernetes object that a request is for. */
+  /** The Kubernetes resource type of a request. */
   readonly resource?: string | undefined;
-  /** Set for a large read that has the form of a page of kube-apiserver's cache check. */
+  /** Set for a large read that looks like a page of kube-apiserver's cache check. */
   readonly cachePage?: 'first' | 'later' | undefined;
-  /** The id of the member that it is about, such as the new leader. */
+  /** The ID of the member that the event is about, such as the new leader. */
   readonly peer?: string | undefined;
   readonly term?: number | undefined;
   readonly refusal?: Refusal | undefined;
   readonly wait?: Wait | undefined;
-  /** Of a warning: k3s could not reach its etcd, which is normal during a start. */
+  /** Marks a warning that k3s could not reach its etcd, which is normal during startup. */
   readonly isUnreached?: boolean;
   readonly details?: readonly Detail[];
-  /** systemd's counter. */
+  /** systemd's restart counter. */
   readonly restarts?: number;
-  /** The error, the request or the message, in etcd's words. It is only quoted: no rule reads it. */
+  /** The error, request or message as logged. It is only quoted; no rule parses it. */
   readonly text?: string | undefined;
 }
 
-/** Happenings of one kind that were close in time, with the figures of the longest. */
+/** Occurrences of one kind that were close in time, with the values of the longest. */
 export interface MemberEvent extends Happening {
   readonly member: string;
-  /** The first and the last, in seconds from the start. */
+  /** The times of the first and last occurrence, in seconds from the start. */
   readonly t: number;
   readonly endT: number;
   readonly count: number;
-  /** Of failed scrapes: a later one succeeded. Of a stop: the member started again. */
+  /** For failed scrapes: a later scrape succeeded. For a stop: the member started again. */
   readonly isOver?: boolean;
 }
 
@@ -164,7 +164,7 @@ export function isNear(event: MemberEvent, t: number, withinS: number): boolean 
   return t >= event.t - withinS && t <= event.endT + withinS;
 }
 
-/** The events with the same key, the largest group first. */
+/** Groups events by key, largest group first. */
 export function groupedBy(events: readonly MemberEvent[], keyOf: (event: MemberEvent) => unknown): MemberEvent[][] {
   const groups = new Map<unknown, MemberEvent[]>();
   for (const event of events) {

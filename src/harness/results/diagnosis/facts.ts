@@ -1,32 +1,32 @@
-/** What a diagnosis knows about a cluster besides its timeline. */
+/** Facts about a cluster that are not part of its timeline. */
 
 export interface EndpointFacts {
   readonly member: string;
   readonly usesTls: boolean;
   readonly isLoopback: boolean;
-  /** Since 1970; only with TLS. */
+  /** The certificate's expiry as Unix time. Set only with TLS. */
   readonly certificateEndsAtMs?: number;
-  /** Whether it answers clients that show no certificate. */
+  /** Whether the member accepts clients without a certificate. */
   readonly acceptsAnybody?: boolean;
-  /** How far its clock is ahead of this machine's. Exact to a second. */
+  /** How far the member's clock is ahead of this host's, accurate to one second. */
   readonly clockAheadS?: number;
 }
 
 export interface ObjectKind {
   readonly name: string;
   readonly count: number;
-  /** From a few objects. */
+  /** Estimated from a few objects. */
   readonly meanBytes?: number;
 }
 
 export interface ClusterFacts {
   readonly atMs: number;
   readonly endpoints: readonly EndpointFacts[];
-  /** The most numerous first; absent if the cluster holds no Kubernetes objects or did not answer. */
+  /** Object counts by resource type, largest first. Absent if the cluster has no Kubernetes objects or did not respond. */
   readonly kinds?: readonly ObjectKind[];
   /** Whether the first Secret is encrypted; absent if there is none. */
   readonly secretsAreEncrypted?: boolean;
-  /** Of this machine, if a member runs here. */
+  /** This host's settings, if a member runs here. */
   readonly host?: {
     readonly swapBytes: number;
     readonly hugePages?: string;

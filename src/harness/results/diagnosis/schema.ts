@@ -1,4 +1,4 @@
-/** The result of a diagnosis as it is stored. */
+/** The schema of a stored diagnosis. */
 import { z } from 'zod';
 import {
   documentOf,
@@ -30,37 +30,37 @@ const cause = z.enum([
 ]);
 export type Cause = z.infer<typeof cause>;
 
-/** `text` is the answer in one or two sentences, with its figures. */
+/** `text` states the cause and its measurements in a few sentences. */
 const CAUSE = { cause, member: text.optional(), text };
 
 const AnswerSchema = object({
   ...CAUSE,
   evidence: texts,
-  /** What to do, the first step first. */
+  /** Next steps, in order. */
   steps: texts,
-  /** Every cause that was found, the answer first. Early releases did not store it. */
+  /** All causes found, primary cause first. Absent in results of early releases. */
   causes: listOf(object(CAUSE)).optional(),
 });
 export type Answer = z.infer<typeof AnswerSchema>;
 
-/** `isLimited`: it passes, but its name alone would promise too much. */
+/** `isLimited` marks a check that passes with a caveat. */
 const CheckSchema = object({ name: text, verdict, text, source: text, isLimited: flag.optional() });
 export type Check = z.infer<typeof CheckSchema>;
 
 const MemberInfoSchema = object({
-  /** The name that the member has in the cluster; its endpoint if that is unknown. */
+  /** The member's name in the cluster, or its endpoint if the name is unknown. */
   name: text,
-  /** Empty if it was not watched live. */
+  /** Empty if the member was not watched live. */
   endpoint: text,
   /** `id` is in hexadecimal, as etcd prints it. */
   ...fields(text.optional(), 'id', 'version'),
   isLearner: flag.optional(),
-  /** As its log tells. */
+  /** The timeouts, as read from the member's log. */
   ...fields(number.optional(), 'heartbeatMs', 'electionMs'),
   ...fields(text.optional(), 'distribution', 'dataDirectory', 'walDirectory'),
-  /** When its log begins, in seconds from the start. */
+  /** The start of the member's log, in seconds from the start of the timeline. */
   loggedFromT: number.optional(),
-  /** Only for a member on this machine. `disks` are those under both directories. */
+  /** Set only for a member on this host. `disks` are the devices under the data and WAL directories. */
   local: object({
     pid: number,
     ...fields(text.optional(), 'dataDirectory', 'walDirectory'),
@@ -70,20 +70,20 @@ const MemberInfoSchema = object({
 });
 export type MemberInfo = z.infer<typeof MemberInfoSchema>;
 
-/** What one member showed during the watch. What it did not report is absent. */
+/** One member's statistics. Values that the member did not report are absent. */
 const MemberFiguresSchema = object({
   name: text,
   role: z.enum(['leader', 'follower', 'no answer', 'unknown']),
   version: text.optional(),
   ...fields(number.optional(), 'slowestAnswerMs', 'syncs', 'databaseBytes', 'quotaShare'),
-  /** etcd's histogram only tells bounds. The longest is over 0 if all syncs are in the first bucket. */
+  /** etcd's histogram gives only bounds. `longestSyncOverMs` is 0 if all fsyncs are in the first bucket. */
   ...fields(number.optional(), 'syncP99UnderMs', 'longestSyncOverMs'),
 });
 export type MemberFigures = z.infer<typeof MemberFiguresSchema>;
 
-/** `t`: seconds from the start; negative for the time before a live watch. */
+/** `t` is in seconds from the start, and negative before a live watch began. */
 const SeriesSchema = object({
-  /** The longest WAL sync of each member in each sample with a sync. */
+  /** Each member's slowest WAL fsync per sample. */
   longestSyncs: listOf(object({ t: number, member: text, ms: number })),
   leaderChanges: listOf(object({ t: number })),
 });
@@ -96,7 +96,7 @@ export type MarkKind = (typeof MARK_KINDS)[number];
 const MarkSchema = object({ member: text, kind: z.enum(MARK_KINDS), ...fields(number, 't', 'endT', 'longestMs') });
 export type Mark = z.infer<typeof MarkSchema>;
 
-/** Its times are seconds from its own start, which is that of the earliest source. */
+/** Times are in seconds from `startedAt`, which is the start of the earliest source. */
 const IncidentSchema = object({
   startedAt: instant,
   durationS: number,
@@ -105,7 +105,7 @@ const IncidentSchema = object({
 });
 export type Incident = z.infer<typeof IncidentSchema>;
 
-/** A file, or a section of one, with `lines` of etcd or `reports` of other programs about it. `repeated` lines did not count. */
+/** A file or file section with `lines` from etcd or `reports` about it from other programs. `repeated` counts skipped duplicates. */
 const UsedLogSchema = object({
   file: text,
   section: text.optional(),
@@ -116,7 +116,7 @@ export type UsedLog = z.infer<typeof UsedLogSchema>;
 const slow = object({ count: number, longestMs: number });
 const LogSummarySchema = object({
   ...fields(number, 'lines', 'lateHeartbeats', 'elections', 'clockDrifts'),
-  /** The first and the last time stamp; absent if no line has one. */
+  /** The first and last timestamps. Absent if no line has one. */
   ...fields(text.optional(), 'from', 'to'),
   used: listOf(UsedLogSchema).optional(),
   slowSyncs: slow,
@@ -129,18 +129,18 @@ export const DiagnosisSchema = documentOf('diagnosis', {
   ...AnswerSchema.shape,
   checks: listOf(CheckSchema),
   members: listOf(MemberInfoSchema),
-  /** Both are absent in documents of older releases. */
+  /** `memberFigures` and `series` are absent in results of older releases. */
   memberFigures: listOf(MemberFiguresSchema).optional(),
   series: SeriesSchema.optional(),
-  /** Absent if no source has clock times. */
+  /** Absent if no source has timestamps. */
   incident: IncidentSchema.optional(),
-  /** What was read besides a live cluster, in words. */
+  /** Descriptions of the sources other than the live cluster. */
   sources: texts.optional(),
   log: LogSummarySchema.optional(),
-  /** Of the live watch; without one, of all sources. */
+  /** The start and duration are those of the live watch, or of all sources if there was none. */
   ...MEASUREMENT,
 });
 export type Diagnosis = z.infer<typeof DiagnosisSchema>;
 
-/** A watch without end prints one of these whenever the cause changes. */
+/** `--watch` prints one such result whenever the cause changes. */
 export const CauseChangeSchema = documentOf('diagnosis', { at: instant, verdict, ...AnswerSchema.shape });

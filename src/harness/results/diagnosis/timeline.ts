@@ -1,39 +1,40 @@
 /**
- * What a diagnosis is made from: samples and events of every member, and samples of this machine. Every source gives one: a live watch,
- * logs, saved metrics and Prometheus. A timeline is plain data, so that it can be stored and judged again.
+ * The input of a diagnosis: samples and events for each member, and samples of this host. Each source (live watch,
+ * logs, saved metrics, Prometheus) produces one timeline. A timeline is plain data, so it can be stored and evaluated
+ * again.
  */
 import type { Buckets } from '../run/buckets.ts';
 import type { MemberEvent } from './events.ts';
 import type { MemberInfo, UsedLog } from './schema.ts';
 
-/** What happened in one member since its sample before. A figure that it does not report is absent. */
+/** A member's activity since its previous sample. Values that the member does not report are absent. */
 export interface MemberSample {
   readonly member: string;
-  /** Absent if it is live. Saved metrics have no `t`, and count from the start of etcd or from the file before. */
+  /** Absent for live samples. Saved metrics have no `t`, and are cumulative since etcd started or since the previous file. */
   readonly source?: 'prometheus' | 'saved' | 'saved-again';
   /** Seconds from the start. */
   readonly t: number;
-  /** The time since the sample before. */
+  /** The time since the previous sample. */
   readonly seconds: number;
-  /** How long the member took for its metrics, which need no disk and no other member; null if it did not answer. */
+  /** The response time of /metrics, which needs no disk I/O and no other member. Null if the member did not respond. */
   readonly answerMs: number | null;
-  /** How long it took for its status, which needs no other member. A database commit can delay it. */
+  /** The response time of the Status call, which needs no other member. A backend commit can delay it. */
   readonly statusMs?: number;
-  /** How long a read took that the leader had to confirm, or how long it was waited for. */
+  /** The latency of a linearizable read, or the time until it timed out. */
   readonly readMs?: number;
-  /** Why it did not answer. */
+  /** Why the member did not respond. */
   readonly error?: string;
-  /** Why its metrics cannot be read, although it answers. The sample then has only what its status tells. */
+  /** Why /metrics failed although the member responded. The sample then has only the values from its status. */
   readonly metricsError?: string;
-  /** How long it had not answered when the watch ended. */
+  /** How long the member had been unresponsive when the watch ended. */
   readonly silentMs?: number;
   readonly isRestarted?: boolean;
   readonly isLeader?: boolean;
   readonly alarms?: readonly string[];
-  /** For each alarm, the id of a member that has it, in hexadecimal. */
+  /** For each alarm, the hexadecimal ID of a member that raised it. */
   readonly alarmedIds?: Readonly<Record<string, string>>;
   readonly leaderChanges?: number;
-  /** Since its process started, with the first. */
+  /** The number of leaders seen since the process started, including the first. */
   readonly leadersSeen?: number;
   readonly hasLeader?: boolean;
   readonly lateHeartbeats?: number;
@@ -46,40 +47,40 @@ export interface MemberSample {
   readonly residentBytes?: number;
   readonly sentBytes?: number;
   readonly ranges?: number;
-  /** When its process started, in seconds since 1970. */
+  /** The process start time, as Unix time. */
   readonly startedAtS?: number;
-  /** When it last finished a compaction, in seconds since 1970; 0 if never since its start. */
+  /** The end of the last compaction, as Unix time. 0 if there has been none since the process started. */
   readonly compactedAtS?: number;
   readonly slowWatchers?: number;
   readonly pendingEvents?: number;
   readonly syncs?: Buckets;
   readonly commits?: Buckets;
   readonly rangeTimes?: Buckets;
-  /** How long unary gRPC calls took, by their method. etcd reports it only with `--metrics extensive`. */
+  /** Unary gRPC latency by method. etcd reports it only with `--metrics extensive`. */
   readonly callTimes?: Readonly<Record<string, Buckets>>;
-  /** Round trips to other members, by their id in hexadecimal. etcd reports one every 30 seconds, also of a member that is gone. */
+  /** Peer RTT by hexadecimal member ID. etcd records a value every 30 seconds, even for a peer that is down. */
   readonly roundTrips?: Readonly<Record<string, Buckets>>;
-  /** Bytes that came from other members, by their id. */
+  /** Bytes received from peers, by member ID. */
   readonly heardBytes?: Readonly<Record<string, number>>;
-  /** What the kernel reports about a member on this machine. */
+  /** The kernel's statistics for a member on this host. */
   readonly process?: {
     readonly isStopped: boolean;
-    /** Its CPU time. */
+    /** The CPU time used by the member. */
     readonly ranS?: number;
-    /** Time that a signal or a debugger kept it from running. */
+    /** The time for which a signal or a debugger stopped the member. */
     readonly stoppedS?: number;
-    /** Time that the hypervisor gave to other machines, as the mean of the CPUs. It is not part of `stoppedS`. */
+    /** Steal time, averaged over the CPUs. Not included in `stoppedS`. */
     readonly stolenS?: number;
-    /** The CPU time of all programs of this machine but etcdmark and the members. */
+    /** The CPU time of all processes on this host other than etcdmark and the members. */
     readonly otherProgramsS?: number;
-    /** Time that the CPUs on which it may run were free, all together. */
+    /** The total idle time of the CPUs that the member may run on. */
     readonly idleS?: number;
-    /** It works in one thread, which was busy all the time. */
+    /** The member is single-threaded, and that thread was busy the whole time. */
     readonly isSaturated?: boolean;
-    /** Time that its threads waited for a CPU; several can wait at once. */
+    /** The total time that the member's threads waited for CPU. Several threads can wait at once. */
     readonly waitedS?: number;
     readonly waits?: number;
-    /** Time that a limit of its cgroup kept it from running. */
+    /** The time for which the member's cgroup throttled it. */
     readonly throttledS?: number;
     readonly writtenBytes?: number;
     readonly majorFaults?: number;
@@ -92,11 +93,11 @@ export interface Writer {
   readonly bytesPerS: number;
 }
 
-/** What happened on this machine since the sample before. */
+/** This host's activity since the previous sample. */
 export interface MachineSample {
   readonly t: number;
   readonly seconds: number;
-  /** How much later than planned this program itself ran. Answers then seem slow, but are not. */
+  /** etcdmark's own scheduling lag, which makes responses look slower than they were. */
   readonly lagMs: number;
   readonly disks: readonly {
     readonly name: string;
@@ -104,21 +105,21 @@ export interface MachineSample {
     readonly writtenBytes: number;
     readonly busyMs: number;
   }[];
-  /** Written to disks that no member uses. */
+  /** Bytes written to disks that no member uses. */
   readonly elsewhereBytes?: number;
-  /** The largest first, without etcd. Absent in most seconds, because it takes time to find out. */
+  /** Processes other than etcd that write to disk, busiest first. Absent in most samples, because it is expensive to collect. */
   readonly writers?: readonly Writer[];
-  /** The share of the time in which some process waited for this resource. */
+  /** The fraction of the time in which some process was waiting for each resource (PSI). */
   readonly pressure?: { readonly cpu?: number; readonly io?: number; readonly memory?: number };
 }
 
-/** Something that could not be seen. With one, the answer is never that nothing was wrong. */
+/** Missing data. A diagnosis with a gap never passes. */
 export interface Gap {
   readonly text: string;
   readonly next: string;
 }
 
-/** A time for which a source would show trouble of this member. */
+/** A period in which a source would reveal problems on this member. */
 export interface SeenTime {
   readonly member: string;
   readonly t: number;
@@ -132,18 +133,18 @@ export interface Timeline {
   readonly samples: readonly MemberSample[];
   readonly machine: readonly MachineSample[];
   readonly events?: readonly MemberEvent[];
-  /** Less than the duration if time passed between the sources. */
+  /** The time covered by data. Less than `durationS` if there are gaps between the sources. */
   readonly observedS?: number;
-  /** By default, every member was seen all the time. */
+  /** By default, every member is covered for the whole period. */
   readonly seen?: readonly SeenTime[];
-  /** No source has clock times. */
+  /** No source has timestamps. */
   readonly isUndated?: boolean;
   readonly logLines?: number;
   readonly usedLogs?: readonly UsedLog[];
-  /** What was read besides a live cluster, in words. */
+  /** Descriptions of the sources other than the live cluster. */
   readonly sources?: readonly string[];
   readonly gaps?: readonly Gap[];
 }
 
-/** Without a leader, a read waits this long. */
+/** The timeout of the linearizable read, which hangs while there is no leader. */
 export const READ_TIMEOUT_MS = 2_000;

@@ -1,4 +1,4 @@
-/** A member that is gone, was gone, or was restarted. */
+/** Detects members that are down, were down, or restarted. */
 import {
   hasDetail,
   groupedBy,
@@ -13,13 +13,13 @@ import { isWatched, nameOfId, type Case, type Found, type Observed } from '../ca
 import type { Timeline } from '../../../results/diagnosis/timeline.ts';
 import { systemdRestarts } from '../stops.ts';
 
-/** Seconds without an answer after which a member counts as stopped. Assumed: an election takes less time. */
+/** A member counts as down after this many seconds without a response. Assumed: an election takes less time. */
 const ABSENT_S = 5;
 
-/** A member that does not answer for this long has missed ten heartbeats. */
+/** A member that does not respond for this long has missed ten heartbeats. */
 export const PAUSE_MS = DEFAULT_THRESHOLDS.electionDefault.value;
 
-/** A member that does not answer, with the last error. */
+/** An unresponsive member and its last error. */
 export interface Silent {
   readonly member: string;
   readonly endpoint: string;
@@ -47,7 +47,7 @@ export function absentMember({ members, timeline }: Case): AbsenceCause | undefi
   if (first === undefined) return undefined;
   const voters = members.filter(({ info }) => isWatched(info) && info.isLearner !== true);
   const hasMajority = voters.filter((member) => !absent.includes(member)).length > voters.length / 2;
-  // Without metrics nobody shows whom it hears. But a quick read needs a majority.
+  // Without metrics, peer traffic is unknown. But a fast linearizable read proves that there is a quorum.
   const isConfirmed = ({ answered }: Observed): boolean => {
     const { metricsError, readMs = Infinity } = answered.at(-1) ?? {};
     return metricsError !== undefined && readMs < PAUSE_MS;
@@ -61,7 +61,7 @@ export function lastError({ info, samples }: Observed): Silent {
   return { member: info.name, endpoint: info.endpoint, error: samples.at(-1)?.error };
 }
 
-/** For how long a member had not answered when the watch ended; 0 if it answered, or is only a bit late. */
+/** How long a member had been unresponsive when the watch ended. Returns 0 if it responded or was only slightly late. */
 export function silentS({ samples, answered }: Observed, timeline: Timeline): number {
   const last = samples.at(-1);
   if (last?.answerMs !== null || (last.silentMs ?? Infinity) < PAUSE_MS) return 0;
@@ -69,7 +69,7 @@ export function silentS({ samples, answered }: Observed, timeline: Timeline): nu
   return live.at(-1)!.t - Math.max(answered.at(-1)?.t ?? 0, live[0]!.t - 1);
 }
 
-/** A firewall can hide a member from this machine but not from the others. */
+/** Whether peers still receive traffic from a member. A firewall can hide a member from this host but not from its peers. */
 export function isHeard({ info: { id }, answered }: Observed, members: readonly Observed[]): boolean {
   const lastS = (answered.at(-1)?.t ?? 0) + 1;
   return (
@@ -93,20 +93,20 @@ export function restartedMember({ members }: Case): AbsenceCause | undefined {
 /** Assumed: a member that is back within this time was restarted, perhaps as planned. */
 const RESTART_S = 300;
 
-/** Nobody stopped a member that cannot use its files. */
+/** Drops the events of members with damaged files, because the damage explains why they stopped. */
 function withoutDamaged(events: readonly MemberEvent[]): MemberEvent[] {
   const damaged = new Set(ofKind(events, 'corrupt', 'disk-error').map(({ member }) => member));
   return events.filter(({ member }) => !damaged.has(member));
 }
 
-/** Assumed: systemd reports the end of a program within this time of its last error. */
+/** Assumed: systemd reports a process's exit within this time of its last error. */
 const LAST_ERROR_S = 15;
 
-/** Comes after the causes that get a member killed. */
+/** Finds a member that crashed or exited. Ranks below the causes that can get a member killed. */
 export function endedMember({ events: all }: Case): AbsenceCause | undefined {
   const events = withoutDamaged(all);
   const crashes = ofKind(events, 'crash');
-  // systemd only tells the signal.
+  // Prefer etcd's own crash message, because systemd reports only the signal.
   const end =
     crashes.findLast((crash) => !hasDetail(crash, 'from-systemd')) ??
     crashes.at(-1) ??
@@ -117,7 +117,7 @@ export function endedMember({ events: all }: Case): AbsenceCause | undefined {
       end.kind === 'crash' ? end : ofKind(own, 'warning').findLast(({ t }) => Math.abs(t - end.t) < LAST_ERROR_S);
     return { id: 'ended-member', cause: 'pause', member: end.member, end, error, restarts: systemdRestarts(own) };
   }
-  // Prometheus does not know why a member was restarted, and once can be an upgrade.
+  // Prometheus does not show why a member restarted, and a single restart can be an upgrade.
   const restarts = groupedBy(ofKind(events, 'restart'), ({ member }) => member)
     .map((all) => (all.some(({ text }) => text) ? all.filter(({ text }) => text) : all))
     .find((all) => all.length > 1 || all[0]!.text !== undefined);
@@ -125,9 +125,9 @@ export function endedMember({ events: all }: Case): AbsenceCause | undefined {
   return event && { id: 'earlier-restarts', cause: 'pause', member: event.member, count: totalOf(restarts), event };
 }
 
-/** Assumed: a planned restart takes under ten minutes, and does not come again and again. */
+/** Assumed: a planned restart takes under ten minutes, and does not keep recurring. */
 export function stoppedMember({ events, isEpisode }: Case): AbsenceCause | undefined {
-  // Stops are judged over hours.
+  // Stops are evaluated over hours, not per window.
   if (isEpisode === true) return undefined;
   const [stops] = groupedBy(ofKind(withoutDamaged(events), 'stopped'), ({ member }) => member);
   const [backOff] = ofKind(events, 'back-off');
@@ -158,7 +158,7 @@ export function memberWasDown({ events, members, timeline }: Case): AbsenceCause
   return { id: 'member-was-down', cause: 'pause', member: down[0]!, members: down, ...seen };
 }
 
-/** Whether the others got bytes from a member while its scrapes failed; undefined if no sample tells. */
+/** Whether peers received traffic from a member while its scrapes failed. Undefined if no sample covers that time. */
 export function wasHeard({ member, t, endT }: MemberEvent, members: readonly Observed[]): boolean | undefined {
   const id = members.find(({ info }) => info.name === member)?.info.id ?? '';
   const bytes = members.flatMap(({ answered }) =>

@@ -1,4 +1,4 @@
-/** Clients that read too much, or too slowly. */
+/** Detects clients that read too much, log in slowly, or lag behind their watches. */
 import { sum } from '../../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { findCacheChecks, MIN_CHECK_INTERVAL_S, SLOW_LIST_MS } from '../cache-checks.ts';
@@ -19,7 +19,7 @@ export type ClientCause =
   | Found<'slow-logins', { logins: SlowCalls; others: SlowCalls[] }>
   | Found<'slow-watcher', { measured: number; watchers: number }>;
 
-/** Whether no more was read than kube-apiserver reads by itself: each object once per cache check. A run also knows its lists. */
+/** Whether the traffic is within what kube-apiserver reads by itself: each object once per cache check. A run also checks its list rate. */
 function isLikeApiserver(bytes: number, inUseBytes: number, { timeline, miss }: Case): boolean {
   const lists = Object.entries(miss?.run.operations ?? {}).filter(([name]) => name.startsWith('list'));
   const rounds = Math.ceil((timeline.observedS ?? timeline.durationS) / MIN_CHECK_INTERVAL_S);
@@ -50,14 +50,17 @@ export function floodingClient(context: Case): ClientCause | undefined {
   return miss && { ...found, id: 'apiserver-lists', cause: 'etcd' };
 }
 
-/** Empty if they explain nothing: kube-apiserver lists everything when it starts, and a stalled disk makes all reads slow. */
+/**
+ * Returns a member's large reads, unless they are incidental: kube-apiserver lists everything at startup, and a disk
+ * stall slows all reads.
+ */
 export function heavyReads({ events }: Observed): MemberEvent[] {
   const reads = ofKind(events, 'large-read');
   const isHeavy = totalOf(reads) >= 3 || (longestOf(reads)?.ms ?? 0) >= SLOW_LIST_MS;
   return isHeavy && totalOf(reads) > totalOf(ofKind(events, 'slow-sync')) ? reads : [];
 }
 
-/** etcd logs every request of over 100 ms with the size of its answer, except for a RangeStream. */
+/** etcd logs every request that takes over 100 ms with its response size, except for RangeStream. */
 export function largeReads({ members, events }: Case): ClientCause | undefined {
   const [reads = []] = members.map(heavyReads).sort((a, b) => totalOf(b) - totalOf(a));
   const longest = longestOf(reads);
@@ -79,8 +82,9 @@ export function largeReads({ members, events }: Case): ClientCause | undefined {
 }
 
 /**
- * The members that can have served large lists unseen, because etcd 3.7 logs no slow RangeStream and no metrics show their traffic. A
- * member of unknown version counts only if it logged delays. Source: etcd 3.7, etcdserver/v3_server.go.
+ * Lists the members that may have served large lists unnoticed: etcd 3.7 does not log slow RangeStream calls, and there
+ * are no traffic metrics for them. A member of unknown version counts only if it logged delays. Source: etcd 3.7,
+ * etcdserver/v3_server.go.
  */
 export function withUnloggedLists({ members, timeline: { logLines = 0 } }: Case): Observed[] {
   return members.filter(({ info: { version }, answered, events }) => {
@@ -92,7 +96,7 @@ export function withUnloggedLists({ members, timeline: { logLines = 0 } }: Case)
 
 /** Source: etcd documentation, "Authentication design": each login checks a bcrypt hash. */
 export function slowLogins({ members }: Case): ClientCause | undefined {
-  // If another method has more slow calls, the logins are only among the victims.
+  // If another method has more slow calls, the slow logins are a symptom rather than the cause.
   const [logins, ...others] = members.map(slowCalls).find(([worst]) => worst?.method === 'Authenticate') ?? [];
   return logins && { id: 'slow-logins', cause: 'clients', member: logins.member, logins, others };
 }

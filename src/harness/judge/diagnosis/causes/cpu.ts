@@ -1,4 +1,4 @@
-/** A member that gets too little CPU time. */
+/** Detects members that are starved of CPU. */
 import { sum } from '../../../results/stats/index.ts';
 import type { Thresholds } from '../../thresholds.ts';
 import { isWatched, median, type Case, type Found, type Observed } from '../case.ts';
@@ -19,7 +19,7 @@ export function limitedMember(context: Case): CpuCause | undefined {
   return shortOf(context, (id) => id === 'cpu-limit');
 }
 
-/** Without the time of a miss to explain, the many short waits of a healthy etcd prove nothing, but stops of its machine do. */
+/** Outside a run, only steal time counts, because a healthy etcd also has many short CPU waits. */
 export function shortOfCpu(context: Case): CpuCause | undefined {
   return shortOf(context, (id) => (context.miss ? id !== 'cpu-limit' : id === 'steal-time'));
 }
@@ -48,14 +48,14 @@ function syncsSlowly({ syncs }: Observed, limits: Thresholds): boolean {
   return quantileOverMs(syncs, 0.9) >= limits.walFsyncHealthyP99.value / 2;
 }
 
-/** A run weighs the waits of its own machine in `shortOfCpu`. */
+/** For a run, CPU waits on the local host are evaluated by `shortOfCpu` instead. */
 export function starvedMember(context: Case): CpuCause | undefined {
   const { members, limits, miss } = context;
   const [quickestMs, needed] = [quickestAnswerMs(members), limits.processorWait.value];
   const [starved] = members
     .filter((member) => {
       if (member.processor.waitMs > needed) return !miss && suffers(member, context);
-      // From afar: a slow disk does not delay answers, and a slow network does not delay syncs.
+      // For a remote member: a slow disk does not delay /metrics, and a slow network does not delay fsyncs.
       const isRemote = isWatched(member.info) && member.info.local === undefined;
       return isRemote && syncsSlowly(member, limits) && answersLate(member, quickestMs, limits);
     })
@@ -70,15 +70,18 @@ function quickestAnswerMs(members: readonly Observed[]): number {
   return Math.min(...members.map(({ answerMedianMs }) => answerMedianMs || Infinity));
 }
 
-/** If all members answer late, the way from here to them may be long. Assumed: five times the quickest is not. */
+/** If all members respond slowly, they may just be far away. Assumed: distance does not explain five times the fastest member's time. */
 function answersLate({ answerQuickMs }: Observed, quickestMs: number, limits: Thresholds): boolean {
   return answerQuickMs > Math.max(limits.heartbeatDefault.value, 5 * quickestMs);
 }
 
-/** Assumed: a single pause makes fewer heartbeats late. */
+/** Assumed: a single stall causes fewer late heartbeats. */
 const MANY_HEARTBEATS = 6;
 
-/** From afar: a slow network makes no heartbeat late, a slow disk delays no metrics, and nobody hears a member that stands still. */
+/**
+ * Infers CPU starvation remotely. A slow network causes no late heartbeats, a slow disk does not delay /metrics, and a
+ * stalled member sends no traffic.
+ */
 export function crawlingMembers({ members, limits }: Case): CpuCause[] {
   const quickestMs = quickestAnswerMs(members);
   return members.flatMap((member) => {
@@ -91,12 +94,12 @@ export function crawlingMembers({ members, limits }: Case): CpuCause[] {
   });
 }
 
-/** Whether a member of this machine waits so long for a CPU that everything that it does is slow. */
+/** Whether a local member waits so long for CPU that all of its work is slow. */
 export function isStarved({ processor }: Observed, limits: Thresholds): boolean {
   return processor.throttledShare > limits.cpuDenied.value / 100 || processor.waitMs > limits.processorWait.value;
 }
 
-/** Other processes keep the members of this machine waiting, although each wait is short. */
+/** Detects CPU contention on this host that slows its members although each individual wait is short. */
 export function busyMachine({ members, timeline, limits }: Case): CpuCause | undefined {
   const [share, needed] = [busyShare(timeline), limits.cpuPressure.value];
   if (!members.every((member) => syncsQuickly(member, limits))) return undefined;
@@ -111,7 +114,7 @@ export function busyMachine({ members, timeline, limits }: Case): CpuCause | und
   return { id: 'busy-machine', cause: 'cpu', ...slowest, measured: Math.min(1, share), needed };
 }
 
-/** The share of the time in which some process of this machine waited for a CPU. */
+/** The fraction of the time in which some process on this host was waiting for CPU. */
 export function busyShare({ machine }: Timeline): number {
   const busy = machine.flatMap(({ pressure }) => pressure?.cpu ?? []);
   return sum(busy) / Math.max(1, busy.length);

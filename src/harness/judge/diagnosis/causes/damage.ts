@@ -1,4 +1,4 @@
-/** Data that is corrupt, or a disk that refuses it. Source: etcd documentation, "Data Corruption". */
+/** Detects corrupt data, and disks that are full or failing. Source: etcd documentation, "Data Corruption". */
 import { hasDetail, ofKind, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { nameOfId, type Case, type Found, type FoundInCluster } from '../case.ts';
 
@@ -13,7 +13,7 @@ export function corruptData({ members, events, timeline }: Case): DamageCause | 
   )[0];
   const reports = ofKind(events, 'corrupt');
   const event = reports.find(({ peer }) => peer !== undefined) ?? reports[0];
-  // The member that reports a difference need not be the one that is wrong. The id 0 means that etcd does not know which.
+  // The member that reports a mismatch may not be the corrupt one. ID 0 means that etcd does not know which member it is.
   const id = alarmed?.alarmedIds?.['CORRUPT'] ?? event?.peer ?? '0';
   const member = id === '0' ? undefined : nameOfId(timeline, id);
   if (alarmed !== undefined || hasDetail(event, 'members-differ'))

@@ -1,4 +1,4 @@
-/** A disk that is too slow, by itself or because others use it. */
+/** Detects disks that are too slow, on their own or because other processes use them. */
 import { sum } from '../../../results/stats/index.ts';
 import { cpuShortage, cpuWaits, type Shortage } from '../../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../../thresholds.ts';
@@ -21,17 +21,23 @@ import type { Timeline, Writer } from '../../../results/diagnosis/timeline.ts';
 interface SlowDisk {
   readonly disk: MemberDisk;
   readonly others: readonly MemberDisk[];
-  /** It was not seen in a live watch. */
+  /** The evidence is historical rather than from a live watch. */
   readonly isPast: boolean;
   readonly changesAfterStalls: number;
   readonly neighbour: Neighbour | undefined;
-  /** The election timeout that outlasts its stalls, if the present one does not. A run has its own advice on settings. */
+  /**
+   * An election timeout that would survive the stalls, if the current one would not. Unset for a run, which recommends
+   * its own settings.
+   */
   readonly stopgapMs?: number | undefined;
-  /** Something else held its member up. */
+  /** Set if something else delayed the member, so the slow fsyncs may be a side effect. */
   readonly doubt?: 'consequence';
 }
 
-/** `earlierChanges` counts since the members started, if those alone are too many. `shortage` is set if CPU waits leave a disk in doubt. */
+/**
+ * `earlierChanges` is the number of leader changes since the members started, if excessive. `shortage` is set if CPU
+ * waits make the disk's result unreliable.
+ */
 export type DiskCause =
   | Found<'slow-disk', SlowDisk>
   | FoundInCluster<'disk-or-cpu', { disk: MemberDisk }>
@@ -63,7 +69,7 @@ export function slowDisk(context: Case): DiskCause | undefined {
   };
 }
 
-/** From afar, a member that is stopped now and then looks like a disk that is slow now and then. Only a run asks it often enough. */
+/** Remotely, an intermittently throttled member looks like an intermittently slow disk. Only a run samples often enough to notice. */
 function mayBeHeldUp({ member: { info, syncs }, check }: MemberDisk, { miss }: Case): boolean {
   const answers = (miss?.run.samples ?? []).flatMap(
     ({ member, metrics }) => (member === info.name && metrics['answerMs']) || [],
@@ -73,7 +79,7 @@ function mayBeHeldUp({ member: { info, syncs }, check }: MemberDisk, { miss }: C
   return info.local === undefined && isUsuallyQuick && lateMs >= (check?.measured ?? Infinity) / 2;
 }
 
-/** Syncs that fail no check can still take most of a run's limit, or come so near the election timeout that the cluster notices. */
+/** Fsyncs that fail no check can still use up most of a run's SLO, or come close enough to the election timeout to disrupt the cluster. */
 export function longSyncs(context: Case): DiskCause | undefined {
   const found = { id: 'long-syncs', cause: 'disk' } as const;
   if (context.miss) return { ...found, measured: context.miss.ms.wal ?? 0 };
@@ -88,7 +94,7 @@ function isNearStall({ verdict, deciding, member, check }: MemberDisk): boolean 
 
 export function doubtfulDisk(context: Case): DiskCause | undefined {
   const disk = memberDisks(context).find(
-    // One of a night's many episodes is near a limit by chance. If that did no harm, the whole time decides.
+    // Among a night's many windows, one will be near a limit by chance. If that did no harm, the whole period decides.
     ({ member, verdict }) => verdict === 'inconclusive' && (!context.isEpisode || wasDisturbed(member, context)),
   );
   const earlier = context.changes.length === 0 ? earlierChanges(context) : undefined;
@@ -98,7 +104,7 @@ export function doubtfulDisk(context: Case): DiskCause | undefined {
   );
 }
 
-/** The CPU waits that excused a failed check, or that were too long for the times of any sync to be trusted. */
+/** Returns the CPU waits that excused a failed check, or that were too long for any fsync timing to be trusted. */
 function shortageOf({ check, member }: MemberDisk, { limits }: Case): Shortage | undefined {
   const shortage = cpuShortage(cpuWaits(member.answered));
   return check?.outside?.shortage ?? (shortage && 100 * shortage.share > limits.cpuDenied.value ? shortage : undefined);
@@ -116,7 +122,7 @@ export interface Neighbour {
   readonly writer: Writer | undefined;
 }
 
-/** Who else uses the disk of a member on this machine, if they use it more than etcd. */
+/** Finds other I/O on a local member's disk, if it exceeds etcd's own. */
 function busyNeighbour({ info }: Observed, { members, timeline, limits }: Case): Neighbour | undefined {
   const disks = info.local?.disks ?? [];
   if (disks.length === 0) return undefined;
@@ -131,7 +137,10 @@ function busyNeighbour({ info }: Observed, { members, timeline, limits }: Case):
   return { disks, bytesPerS: bytes / seconds, ownBytesPerS: ownBytes / seconds, writer };
 }
 
-/** The kernel does not tell to which disk a process writes. It is this one if it writes more than all other disks take. */
+/**
+ * The kernel does not report which disk a process writes to. It must be etcd's disk if the process writes far more than
+ * all other disks receive.
+ */
 function mostWriting({ machine }: Timeline, elsewherePerS: number): Writer | undefined {
   const [most] = machine.flatMap(({ writers = [] }) => writers).sort((a, b) => b.bytesPerS - a.bytesPerS);
   return most !== undefined && most.bytesPerS > 2 * elsewherePerS ? most : undefined;

@@ -1,4 +1,4 @@
-/** The causes that only a run can show, because it knows its load generator, its own faults and the time to explain. */
+/** The causes that only a run can find, because it knows its load generator, its injected faults and the latency to explain. */
 import type { RunEvent } from '../../../results/run/index.ts';
 import { sum } from '../../../results/stats/index.ts';
 import type { Case, FoundInCluster, Place } from '../case.ts';
@@ -13,7 +13,7 @@ export type LoadCause =
 export function lateGenerator({ miss }: Case): LoadCause | undefined {
   if (miss === undefined) return undefined;
   const { ms, doubted, isSlow } = miss;
-  // A machine that is short of CPU makes the generator late too.
+  // CPU contention on the host also delays the load generator.
   if (doubted !== 'generator' && (ms.generator ?? 0) < (ms.cpu ?? 0)) return undefined;
   return { id: 'late-generator', cause: 'generator', measured: isSlow ? ms.generator : undefined };
 }
@@ -32,7 +32,7 @@ export function addedLinks({ miss }: Case): LoadCause | undefined {
   return links && { id: 'added-links', cause: 'network', measured: links.rttMs };
 }
 
-/** Even the quickest request, and a call that a member answers alone, take long. */
+/** Detects a distant load generator: even the fastest request is slow, and so is a call that one member serves alone. */
 export function distantGenerator({ miss }: Case): LoadCause | undefined {
   if (miss === undefined || miss.samples.length === 0 || miss.run.generator.each !== undefined) return undefined;
   const measured = Math.min(
@@ -44,7 +44,7 @@ export function distantGenerator({ miss }: Case): LoadCause | undefined {
 
 const OUTSIDE_ETCD: readonly Place[] = ['wal', 'network', 'cpu', 'generator'];
 
-/** Every place outside etcd was measured, and all of them together leave most of the time unexplained. */
+/** Blames etcd itself if every place outside etcd was measured, and together they leave most of the latency unexplained. */
 export function insideEtcd({ miss }: Case): LoadCause | undefined {
   const places = OUTSIDE_ETCD.filter((place) => place !== 'network' || miss?.run.target.members !== 1);
   const ruledOut = places.map((place): [Place, number] => [place, miss?.ms[place] ?? Infinity]);

@@ -1,18 +1,18 @@
-/** A database that is no longer in memory, so that etcd reads it from the disk page by page. */
+/** Detects a database that was evicted from the page cache, so that etcd reads it from disk page by page. */
 import { longestMs } from '../../../results/run/buckets.ts';
 import { sum } from '../../../results/stats/index.ts';
 import type { Case, Found, Observed } from '../case.ts';
 
-/** Assumed: a smaller database is read again before anybody waits. */
+/** Assumed: a smaller database is paged back in before anyone notices. */
 const LEAST_DATABASE_BYTES = 100 * 2 ** 20;
-/** etcd maps its whole database when it starts. Assumed: what it wrote since then and did not read is less than half. */
+/** etcd maps its whole database at startup. Assumed: pages written since then and never read are less than half of it. */
 const RESIDENT_SHARE = 0.5;
-/** Assumed: a process that has its files in memory has far fewer. */
+/** Assumed: a process whose files are cached has far fewer major page faults. */
 const LEAST_FAULTS = 1000;
 
 type Coldness = { readonly majorFaults: number } | { readonly residentBytes: number; readonly inUseBytes: number };
 
-/** `measured` is the longest read, if it reached the limit. */
+/** `measured` is the slowest read, if it reached the limit. */
 export type MemoryCause = Found<'cold-database', { needed: number; slowRequests: number; coldness: Coldness }>;
 
 export function coldDatabases({ members, limits }: Case): MemoryCause[] {
@@ -28,17 +28,17 @@ export function coldDatabases({ members, limits }: Case): MemoryCause[] {
   });
 }
 
-/** On this machine the kernel counts the pages that etcd waited for. From afar, only its resident memory tells. */
+/** For a local member, the kernel counts major page faults. For a remote one, the only evidence is its resident memory. */
 function signOfColdness({ answered }: Observed): Coldness | undefined {
   const faults = answered.flatMap(({ process }) => process?.majorFaults ?? []);
   if (faults.length > 0) return sum(faults) < LEAST_FAULTS ? undefined : { majorFaults: sum(faults) };
-  // Saved metrics count since the start, so their slow requests can be from any time.
+  // Saved metrics are cumulative since startup, so their slow requests can be from any time.
   const cold = answered.find(
     ({ source, inUseBytes = 0, residentBytes = Infinity }, i) =>
       source !== 'saved' &&
       inUseBytes >= LEAST_DATABASE_BYTES &&
       residentBytes < RESIDENT_SHARE * inUseBytes &&
-      // It is slow at that time, or while it reads the pages again.
+      // Requests must be slow in this sample, or shortly afterwards while the pages are read back.
       answered.slice(i, i + 10).some(({ slowRequests }) => slowRequests),
   );
   return cold && { residentBytes: cold.residentBytes!, inUseBytes: cold.inUseBytes! };

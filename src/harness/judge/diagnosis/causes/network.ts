@@ -1,4 +1,4 @@
-/** A slow network between the members. */
+/** Detects a slow or broken network between the members. */
 import { hasDetail, groupedBy, ofKind, totalOf, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import { linkQuantile, linkRttMs, linkRttOverMs } from '../../peer-rtt.ts';
 import type { Thresholds } from '../../thresholds.ts';
@@ -17,10 +17,10 @@ import { READ_TIMEOUT_MS } from '../../../results/diagnosis/timeline.ts';
 import { isStarved } from './cpu.ts';
 import { syncsQuickly } from './disk.ts';
 
-/** Without a peer, it is to the leader. */
+/** If `peer` is unset, the round trip is to the leader. */
 export type RoundTrip = Readonly<{ member: string; peer?: string; ms: number }>;
 
-/** `events` has the first about each peer. */
+/** `events` has the first failure for each peer. */
 type Failures = { reporter: string; peers: string[]; count: number; events: MemberEvent[] };
 
 export type NetworkCause =
@@ -29,16 +29,16 @@ export type NetworkCause =
   | Found<'unreachable-peer', Failures>
   | Found<'rejected-peer', Failures & { remedy: 'cluster-id' | 'certificates' }>;
 
-/** With fewer reads of a member, not even the quickest tells. */
+/** With fewer reads from a member, even the fastest one is not meaningful. */
 export const MIN_READS = 10;
 
 export function slowNetwork(context: Case): NetworkCause | undefined {
-  // A delay of the network is there in the quick seconds of a run too.
+  // Use the whole run, because network latency also affects its fast seconds.
   const { members, timeline, limits } = context.miss?.whole() ?? context;
   const limitMs = limits.peerRttP99.value;
   if (timeline.members.filter(isWatched).length < 2 || !members.every((member) => isSound(member, limits)))
     return undefined;
-  // etcd measures the round trips itself, but seldom. What it measured counts more than our reads.
+  // etcd's own RTT measurements are infrequent, but take precedence over the read latency measured here.
   const measured = members.flatMap(({ answered }) =>
     answered.flatMap(({ source, roundTrips = {} }) => (source ? [] : Object.values(roundTrips))),
   );
@@ -53,7 +53,7 @@ export function slowNetwork(context: Case): NetworkCause | undefined {
     .filter(({ delayMs, isSteady }) => delayMs > limitMs && isSteady)
     .sort((a, b) => b.delayMs - a.delayMs);
   if (slow.length === 0) return undefined;
-  // If reads are slow everywhere, the leader is the one that all others reach late.
+  // If reads are slow on several members, the leader is the distant one.
   const leader = members.find(({ answered }) => answered.at(-1)?.isLeader);
   const far = slow.length > 1 && leader !== undefined ? leader : slow[0]!.member;
   const delayMs = Math.min(...slow.map((link) => link.delayMs));
@@ -70,7 +70,7 @@ export function slowNetwork(context: Case): NetworkCause | undefined {
   };
 }
 
-/** Without reads of our own, etcd's round trips decide. They include the time that the other member needs to answer. */
+/** Uses etcd's RTT metrics when there are no live reads. These include the peer's response time. */
 export function slowRoundTrips({ members, events, timeline, limits }: Case): NetworkCause | undefined {
   const limitMs = limits.peerRttP99.value;
   const links = members.flatMap(({ info, answered }) => {
@@ -80,7 +80,7 @@ export function slowRoundTrips({ members, events, timeline, limits }: Case): Net
       ms: linkRttOverMs(addBuckets(stored.map((trips) => trips[peer]))),
     }));
   });
-  // Busy members answer each other as late as they answer a scrape.
+  // Busy members respond to each other as slowly as they respond to a scrape.
   const scrapeMs = Math.min(
     ...members.flatMap(({ answered, answerMedianMs }) => (answered.length > 0 ? answerMedianMs : [])),
   );
@@ -114,7 +114,7 @@ export function unreachablePeer({ events, timeline }: Case): NetworkCause | unde
   const peers = own.map(([one]) => nameOfId(timeline, one!.peer!));
   const found = {
     cause: 'network' as const,
-    // One that reaches nobody is cut off itself.
+    // A member that fails to reach several peers is itself partitioned.
     member: peers.length === 1 ? peers[0]! : first.member,
     reporter: first.member,
     peers,
@@ -125,12 +125,12 @@ export function unreachablePeer({ events, timeline }: Case): NetworkCause | unde
   return { ...found, id: 'rejected-peer', remedy: hasDetail(first, 'other-cluster') ? 'cluster-id' : 'certificates' };
 }
 
-/** Whether the member itself does its work quickly. Otherwise it answers others late on every network. */
+/** Whether the member has enough CPU and a fast disk. Otherwise it responds slowly on any network. */
 function isSound(member: Observed, limits: Thresholds): boolean {
   return !isStarved(member, limits) && syncsQuickly(member, limits);
 }
 
-/** The histogram of each member for each of its peers. etcd adds the moving average of each probe every 30 seconds. */
+/** Returns each member's RTT histogram for each peer. etcd records the moving average of each probe every 30 seconds. */
 function peerHistograms(members: readonly Observed[]): { member: string; peer: string; times: Buckets }[] {
   const nameOf = (id: string): string => members.find(({ info }) => info.id === id)?.info.name ?? id;
   return members.flatMap(({ info, answered }) => {
@@ -143,20 +143,20 @@ function peerHistograms(members: readonly Observed[]): { member: string; peer: s
   });
 }
 
-/** The slow links as the members measured them. */
+/** Lists the slow links, as measured by the members. */
 function measuredRoundTrips(members: readonly Observed[], limitMs: number): RoundTrip[] {
   return peerHistograms(members)
     .map(({ member, peer, times }) => ({ member, peer, ms: linkRttMs(times) }))
     .filter(({ ms }) => ms > limitMs);
 }
 
-/** `p99OverMs` is of both probes, and `quickUnderMs` bounds most of the quicker half. */
+/** `p99OverMs` covers both probes. `quickUnderMs` is an upper bound for most of the faster half. */
 export type SlowTail = Readonly<{ member: string; peer: string; p99OverMs: number; quickUnderMs: number }>;
 
 /** Assumed: one slow sample can be a restart of the peer. */
 const MIN_SLOW_PROBES = 2;
 
-/** The links that are within the limit although their p99 is not, the slowest first. */
+/** Lists the links whose RTT is within the limit but whose p99 is not, slowest first. */
 export function slowTails({ members, limits }: Case): SlowTail[] {
   const limitMs = limits.peerRttP99.value;
   return peerHistograms(members)

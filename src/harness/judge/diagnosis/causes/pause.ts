@@ -1,4 +1,4 @@
-/** Members that stood still. */
+/** Detects members that stalled. */
 import { BEFORE_CHANGE_S, changesAfter, type Case, type Found, type Observed } from '../case.ts';
 import { countOver } from '../../../results/run/buckets.ts';
 import { isNear, longestOf, ofKind } from '../../../results/diagnosis/events.ts';
@@ -8,15 +8,15 @@ import { PAUSE_MS, wasHeard } from './absence.ts';
 import { heavyReads } from './clients.ts';
 import { busyShare, isStarved } from './cpu.ts';
 
-/** The pauses of one member. `fromS` is when the first began. */
+/** The stalls of one member. `fromS` is the start of the first. */
 type Paused = Readonly<{ member: string; count: number; longestMs: number; fromS: number }>;
 
 interface Standstill {
   readonly paused: readonly Paused[];
-  /** All members at once. That counts as one pause. */
+  /** All members stalled at once, which counts as one stall. */
   readonly isTogether: boolean;
   readonly count: number;
-  /** What showed the longest pause, besides late answers. */
+  /** The evidence for the longest stall, other than slow responses. */
   readonly signs: Readonly<Record<'signal' | 'log' | 'scrape', boolean>>;
   readonly changesAfterPauses: number;
 }
@@ -71,7 +71,7 @@ export function defragmentation({ events }: Case): PauseCause | undefined {
 }
 
 interface Pause {
-  /** When it was over. */
+  /** The end of the stall. */
   readonly t: number;
   readonly ms: number;
 }
@@ -80,7 +80,7 @@ function overlap(a: Pause, b: Pause): boolean {
   return a.t - a.ms / 1_000 < b.t && b.t - b.ms / 1_000 < a.t;
 }
 
-/** In order, and each once, although several sources may show it. */
+/** Lists a member's stalls in order, without duplicates from different sources. */
 export function pausesOf(member: Observed, context: Case): Pause[] {
   if (isStarved(member, context.limits) || heavyReads(member).length > 0) return [];
   const logged = loggedPauses(member);
@@ -88,20 +88,20 @@ export function pausesOf(member: Observed, context: Case): Pause[] {
   return [...logged, ...seen.filter((one) => !logged.some((other) => overlap(one, other)))].sort((a, b) => a.t - b.t);
 }
 
-/** A leader that was late for over a second without waiting for its disk, and was on time otherwise. */
+/** Finds heartbeats that a leader sent over 1 s late without waiting for its disk, if it was otherwise on time. */
 function loggedPauses(member: Observed): Pause[] {
   const late = ofKind(member.events, 'late-heartbeat').filter(
     (one, i, all) => i === 0 || !isNear(all[i - 1]!, one.t, 0.05),
   );
   const still = new Set(stillHeartbeats(member));
   const pauses = late.filter((one) => still.has(one));
-  // A member without CPU time is late again as soon as it has sent a heartbeat.
+  // A member that is starved of CPU is late again right after each heartbeat.
   const inARow = late.filter(({ t, ms = 0 }, i) => i > 0 && t - ms / 1_000 - late[i - 1]!.endT < 0.5);
   const isSlow = inARow.length > late.length / 3 || ofKind(member.events, 'slow-sync').length >= pauses.length;
   return isSlow || member.longestDiskMs >= PAUSE_MS / 2 ? [] : pauses.map(({ t, ms }) => ({ t, ms: ms! }));
 }
 
-/** Scrapes also fail for reasons of Prometheus, so etcd must have noticed. */
+/** Scrapes also fail because of Prometheus itself, so a timeout counts only if etcd was affected too. */
 function lateScrapes({ events }: Observed, context: Case): Pause[] {
   return ofKind(events, 'no-answer')
     .filter((event) => wasHeard(event, context.members) !== true)
@@ -109,7 +109,7 @@ function lateScrapes({ events }: Observed, context: Case): Pause[] {
     .filter((pause) => wasNoticed(pause, context));
 }
 
-/** Whether heartbeats were late or the leader changed at that time, although no disk held a member up. */
+/** Whether heartbeats were late or the leader changed at that time, although no disk was slow. */
 function wasNoticed({ t, ms }: Pause, { members }: Case): boolean {
   const isThen = (one: MemberSample): boolean => one.t > t - ms / 1_000 - 1 && one.t - one.seconds < t + 1;
   return (
@@ -118,7 +118,7 @@ function wasNoticed({ t, ms }: Pause, { members }: Case): boolean {
   );
 }
 
-/** Whether another member answered quickly meanwhile. If none did, the way to the members may have been slow. */
+/** Whether another member responded quickly during the stall. If none did, the network to the members may have been slow. */
 function isAlone({ t, ms }: Pause, paused: Observed, members: readonly Observed[]): boolean {
   const others = members.filter((member) => member !== paused && member.answered.length > 0);
   const slowest = others.map((other) =>
@@ -132,7 +132,7 @@ function isAlone({ t, ms }: Pause, paused: Observed, members: readonly Observed[
 
 function lateAnswers(member: Observed, context: Case): Pause[] {
   const { timeline, members, changes, limits } = context;
-  // A member that is always slow does not pause.
+  // A member that is always slow is not stalling.
   if (member.answered.length === 0 || member.answerQuickMs > limits.heartbeatDefault.value) return [];
   const isBusy = busyShare(timeline) >= limits.cpuPressure.value;
   return member.samples.flatMap((sample) => {
@@ -140,9 +140,9 @@ function lateAnswers(member: Observed, context: Case): Pause[] {
     if (stillMs(sample, member) < PAUSE_MS) return [];
     const isBesideChange = changes.some((change) => Math.abs(change - t) <= BEFORE_CHANGE_S);
     const pause = { t, ms: isBesideChange ? stillMs(sample, member) : (answerMs ?? silentMs) };
-    // A stopped process does not wait for a CPU. One that waited all the time was only slow.
+    // A stopped process does not wait for CPU. A process that waited the whole time was only starved.
     if (pause.ms < PAUSE_MS || (process?.waitedS ?? 0) * 1_000 >= pause.ms) return [];
-    // A busy machine also delays a status, the first answer, which needs a new connection, and what it asks other machines.
+    // A busy host also delays status calls, the first scrape (which opens a connection), and requests to other hosts.
     const isProof = source === undefined && (isBesideChange || (seconds > 0 && (process !== undefined || !isBusy)));
     return (isProof && (process !== undefined || isAlone(pause, member, members))) || wasNoticed(pause, context)
       ? [pause]
@@ -151,8 +151,9 @@ function lateAnswers(member: Observed, context: Case): Pause[] {
 }
 
 /**
- * A pause can begin right after the metrics were answered. Then the status is late, although no commit delays it. etcd counts a
- * commit when it ends, which can be some samples later, so all samples of the member must be without a long one.
+ * A stall can begin right after the scrape, and then delays only the status call. A slow commit would do that too, and
+ * etcd records a commit only when it ends, possibly several samples later. So the status counts only if no sample has a
+ * slow commit.
  */
 function stillMs({ answerMs, silentMs = 0, statusMs = 0 }: MemberSample, { longestDiskMs }: Observed): number {
   return Math.max(answerMs ?? silentMs, longestDiskMs < PAUSE_MS / 2 ? statusMs : 0);

@@ -1,10 +1,10 @@
-/** A database that is full, or almost. Source: etcd documentation, "Maintenance". */
+/** Detects a database that is full or almost full. Source: etcd documentation, "Maintenance". */
 import { isNearQuota } from '../../sizing.ts';
 import { quotaShare, type Case, type Found } from '../case.ts';
 import { ofKind, type MemberEvent } from '../../../results/diagnosis/events.ts';
 import type { MemberSample } from '../../../results/diagnosis/timeline.ts';
 
-/** `members` have the smallest. */
+/** `members` are those with the smallest quota. */
 export type UnequalQuotas = Readonly<{ members: string[]; smallestBytes: number; largestBytes: number }>;
 
 export function unequalQuotas({ members }: Case): UnequalQuotas | undefined {
@@ -15,7 +15,7 @@ export function unequalQuotas({ members }: Case): UnequalQuotas | undefined {
   return smallestBytes < largestBytes ? { members: smallest, smallestBytes, largestBytes } : undefined;
 }
 
-/** The quota of the other members would hold this file. */
+/** Detects a database that would fit within the other members' quota. */
 function smallerQuota(context: Case, last: MemberSample): QuotaCause | undefined {
   const unequal = unequalQuotas(context);
   const { databaseBytes = 0 } = last;
@@ -44,7 +44,7 @@ export function wasFull({ events }: Case): QuotaCause | undefined {
   return { id: 'was-full', cause: 'quota', member: event.member, fromS: event.t, toS, event, remedy };
 }
 
-/** A database that still takes writes makes nothing slow, so it is the cause of a run only if it ended that. */
+/** A database that still accepts writes slows nothing down, so it is a run's cause only if the run stopped at the quota. */
 export function nearQuota(context: Case): QuotaCause | undefined {
   const { members, limits, miss } = context;
   if (miss?.isStoppedAtQuota === false) return undefined;

@@ -1,22 +1,22 @@
-/** A latency SLO that writes cannot meet, because each of them waits for a WAL fsync that takes longer. */
+/** Detects a latency SLO that writes cannot meet, because each write waits for a WAL fsync that takes longer. */
 import { countOver } from '../../../results/run/buckets.ts';
 import { cpuShortage } from '../../cpu-waits.ts';
 import { DEFAULT_THRESHOLDS } from '../../thresholds.ts';
 import { median, type Case, type FoundInCluster } from '../case.ts';
 
-/** `needed` is the SLO. `usualMs` is set if the usual fsync exceeds it, and `slowShare` is the share that certainly did. */
+/** `needed` is the SLO. `usualMs` is set if the typical fsync exceeds it, and `slowShare` is the fraction that certainly did. */
 export type SloCause = FoundInCluster<
   'slo-below-fsync',
   { needed: number; usualMs: number | undefined; slowShare: number }
 >;
 
-/** The usual fsync, or enough of the slower ones to decide the percentile, took longer than the SLO allows for a whole request. */
+/** Matches if the typical fsync, or enough slow ones to determine the percentile, took longer than the SLO allows for a whole request. */
 export function sloBelowFsync({ miss }: Case): SloCause | undefined {
   if (miss?.slo === undefined) return undefined;
   const { limitMs, allowedShare, writeShare } = miss.slo;
-  // The median of the per-second means is not raised by a stall, and is exact below etcd's first bucket of 1 ms.
+  // The median of the per-second means ignores stalls, and is precise below etcd's first bucket of 1 ms.
   const usualMs = median((miss.run.samples ?? []).flatMap(({ metrics }) => metrics['walFsyncMeanMs'] ?? []));
-  // A member times its fsyncs by the clock, so CPU waits stretch them, and can hit that share of them outright.
+  // etcd measures fsyncs in wall-clock time, so CPU waits stretch them, and can directly hit that fraction of them.
   const waitShare = miss.explains(miss.ms.cpu) ? (cpuShortage(miss.waits)?.share ?? 0) : 0;
   const stretchedMs = limitMs / (1 - waitShare);
   const isUsual = usualMs >= stretchedMs && writeShare > allowedShare;
@@ -29,7 +29,7 @@ export function sloBelowFsync({ miss }: Case): SloCause | undefined {
   return { id: 'slo-below-fsync', cause: 'disk', needed: limitMs, usualMs: isUsual ? usualMs : undefined, slowShare };
 }
 
-/** The SLO is the first thing to change if it is stricter than the limit for a healthy disk. */
+/** Ranks the SLO higher as a cause if it is stricter than the limit for a healthy disk. */
 export function unreachableSlo(context: Case): SloCause | undefined {
   const found = sloBelowFsync(context);
   return found && found.needed < DEFAULT_THRESHOLDS.walFsyncHealthyP99.value ? found : undefined;

@@ -1,4 +1,4 @@
-/** An election timeout that is too short. */
+/** Detects an election timeout that is too short. */
 import { linkRttOverMs } from '../../peer-rtt.ts';
 import type { Case, FoundInCluster, Observed } from '../case.ts';
 import { longestMs, quantileUnderMs } from '../../../results/run/buckets.ts';
@@ -7,13 +7,13 @@ import { ofKind } from '../../../results/diagnosis/events.ts';
 /** `measured` is the timeout, if it is known. */
 export type TimeoutCause = FoundInCluster<'short-timeouts', { needed: number; stallMs: number }>;
 
-/** With etcd's default timeouts no election starts while every member is silent for less than the limit. */
+/** With etcd's default timeouts, stalls shorter than the limit do not trigger an election. */
 export function shortTimeouts({ members, changes, limits }: Case): TimeoutCause | undefined {
   const needed = limits.electionDefault.value;
   const electionMs = Math.min(...members.flatMap(({ info }) => info.local?.electionMs ?? info.electionMs ?? []));
   const isKnown = electionMs !== Infinity;
   const stallMs = longestStallMs(members);
-  // Only a sample each second shows that nothing stood still.
+  // Only samples at 1 s intervals can rule out a stall.
   const wasWatched = (t: number): boolean =>
     members.every(({ answered }) =>
       answered.some((one) => Math.abs(one.t - t) < 2 && one.seconds > 0 && one.seconds < 2),
@@ -25,7 +25,7 @@ export function shortTimeouts({ members, changes, limits }: Case): TimeoutCause 
   return { id: 'short-timeouts', cause: 'timeouts', measured: isKnown ? electionMs : undefined, needed, stallMs };
 }
 
-/** The longest time for which anything kept a member from sending or answering a heartbeat. */
+/** The longest delay that kept any member from sending or acknowledging a heartbeat. */
 function longestStallMs(members: readonly Observed[]): number {
   const stalls = members.flatMap(({ answered, events }) => [
     ...ofKind(events, 'late-heartbeat', 'slow-sync', 'no-answer').map(

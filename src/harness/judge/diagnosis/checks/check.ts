@@ -1,4 +1,4 @@
-/** The shape of a check. */
+/** Types and helpers shared by the health checks. */
 import type { Thresholds } from '../../thresholds.ts';
 import { type Case, isWatched } from '../case.ts';
 import type { ClusterFacts, EndpointFacts } from '../../../results/diagnosis/facts.ts';
@@ -7,26 +7,26 @@ import type { Verdict } from '../../../results/run/index.ts';
 
 export interface Subject extends Case {
   readonly facts: ClusterFacts;
-  /** The last answer of every member that answered. */
+  /** The last sample of every member that responded. */
   readonly last: readonly MemberSample[];
 }
 
 export interface Outcome {
   readonly verdict: Verdict;
   readonly needed?: number;
-  /** It passes, but its name alone would promise too much. */
+  /** The check passes with a caveat, so its text must be shown. */
   readonly isLimited?: boolean;
-  /** It would pass, but these members were not read. */
+  /** The check would pass, but these members could not be read. */
   readonly unread?: readonly string[];
 }
 
-/** Its id is the name of the check. It has a limit, whose value `check` receives, or names its source itself. */
+/** `id` is the check's stored name. A rule either has a limit, whose value `check` receives, or names its own source. */
 export type CheckRule<Id extends string, Figures = unknown> = {
   readonly id: Id;
   check(subject: Subject, limit: number): (Outcome & Figures) | false | undefined;
 } & ({ readonly limit: keyof Thresholds; readonly source?: string } | { limit?: undefined; readonly source: string });
 
-/** `unread` is for a check of all members. One member shows a fault, but a pass needs each. */
+/** Pass `unread` for a check that covers all members. One member is enough to fail, but a pass requires all of them. */
 export function passesIf(isGood: boolean, unread: readonly string[] = []): Outcome {
   return isGood && unread.length > 0 ? { verdict: 'inconclusive', unread } : { verdict: isGood ? 'pass' : 'fail' };
 }

@@ -1,4 +1,4 @@
-/** Checks of the size and the content of the database. */
+/** Checks of the database's size and contents. */
 import { isNearQuota } from '../../sizing.ts';
 import { quotaShare } from '../case.ts';
 import { unequalQuotas, type UnequalQuotas } from '../causes/quota.ts';
@@ -28,7 +28,7 @@ export const equalQuotas: CheckRule<'equal quotas', UnequalQuotas> = {
   },
 };
 
-/** A shorter time shows the noise of compactions, not a trend. */
+/** A shorter period shows compaction noise rather than a trend. */
 const TREND_S = 600;
 const WARN_AHEAD_S = 7 * 86_400;
 

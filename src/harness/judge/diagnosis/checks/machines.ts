@@ -1,4 +1,4 @@
-/** Checks of the machines under the members. */
+/** Checks of the members' hosts. */
 import type { DiskCheck } from '../../disk/shapes.ts';
 import { names } from '../case.ts';
 import { longestOf, ofKind } from '../../../results/diagnosis/events.ts';
@@ -18,7 +18,7 @@ export const diskSpeed: CheckRule<'quick disk', { worst?: MemberDisk; commitWarn
   },
 };
 
-/** `measured` is in ms. A log does not tell which clock is `behind`. */
+/** `measured` is in ms. `behind` is unset for a log, which does not say which clock is behind. */
 export const clocks: CheckRule<'clocks', { member: string; measured: number; behind?: string }> = {
   id: 'clocks',
   limit: 'clockSkew',
@@ -34,7 +34,7 @@ export const clocks: CheckRule<'clocks', { member: string; measured: number; beh
     const sorted = known.sort((a, b) => a.clockAheadS - b.clockAheadS);
     const [behind, ahead] = [sorted[0]!, sorted.at(-1)!];
     const apartS = Math.max(0, ahead.clockAheadS - behind.clockAheadS);
-    // Each clock is read in whole seconds.
+    // Allow one extra second, because each clock is read in whole seconds.
     const outcome = passesIf(apartS <= limit + 1, lacking(facts.endpoints, 'clockAheadS'));
     return { ...outcome, member: ahead.member, behind: behind.member, measured: apartS * 1_000, needed };
   },

@@ -32,14 +32,14 @@ export const followerLag: CheckRule<'followers keep up', { member: string; measu
     const { last } = context;
     const indexes = last.flatMap(({ source, appliedIndex }) => (source === undefined ? (appliedIndex ?? []) : []));
     if (indexes.length < 2) return undefined;
-    // The members were not asked at the same instant, so a small difference means nothing.
+    // The members are sampled at slightly different times, so a small difference is meaningless.
     const lag = Math.max(...indexes) - Math.min(...indexes);
     const slowest = last.find(({ appliedIndex }) => appliedIndex === Math.min(...indexes))!;
     return { ...passesIf(lag <= limit, unanswered(context)), member: slowest.member, measured: lag, needed: limit };
   },
 };
 
-/** With `upS`, the count is since the members started. */
+/** If `upS` is set, `count` is the number since the members started. */
 export const leaderChanges: CheckRule<'stable leader', { count: number; upS?: number }> = {
   id: 'stable leader',
   limit: 'leaderChangesPerHour',
@@ -56,12 +56,12 @@ export const leaderChanges: CheckRule<'stable leader', { count: number; upS?: nu
       if (isTooOften) return { verdict: 'fail', ...since };
       return { verdict: since.upS >= 3_600 && since.count <= limit ? 'pass' : 'inconclusive', ...since };
     }
-    // Some changes in a short time may be all of that hour.
+    // Less than an hour of data cannot show that the hourly rate is within the limit.
     return { verdict: isLong ? 'pass' : 'inconclusive', count };
   },
 };
 
-/** Only members of this machine and logs tell the flags. */
+/** The timeout is known only for local members and from logs. */
 export const electionTimeout: CheckRule<
   'election timeout',
   { member: string; measured: number; needed: number; stallMs?: number }

@@ -1,4 +1,4 @@
-/** Checks of who can read the data. */
+/** Checks of certificates, encryption and access. */
 import { lacking, passesIf, type CheckRule } from './check.ts';
 
 export const certificates: CheckRule<'certificates', { member: string; days: number; hasExpired: boolean }> = {
