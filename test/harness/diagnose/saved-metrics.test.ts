@@ -59,7 +59,9 @@ it('warns of commits of 40 ms on any member, and fails them with --strict-commit
     [[], ['--strict-commits']].map((flags) => runCli(['diagnose', '--offline', ...argv, ...flags])),
   );
   expect([usual!.exitCode, strict!.exitCode]).toEqual([0, 99]);
-  expect(usual!.stdout.replaceAll(/\s+/g, ' ')).toMatch(/commit p99 of \S*committing: .* For faster commits, raise/);
+  expect(usual!.stdout.replaceAll(/\s+/g, ' ')).toMatch(
+    /commit p99 of \S*committing: .* Next: for faster commits, raise/,
+  );
   expect(strict!.stdout.replaceAll(/\s+/g, ' ')).toMatch(/Backend commit p99 on \S*committing is over 32 ms/);
 });
 
