@@ -54,7 +54,7 @@ export async function scrapeApiserver(
     } catch (error) {
       signal?.throwIfAborted();
       if (error instanceof Fault) throw error;
-      const why = deadline?.aborted ? `no complete answer within ${TIMEOUT_MS / 1_000} s` : errorMessage(error);
+      const why = deadline?.aborted ? `no complete response within ${TIMEOUT_MS / 1_000} s` : errorMessage(error);
       throw new Fault(`--apiserver: cannot read ${from}: ${why}`);
     }
     const warnings = reader.openLine === undefined ? [] : [cutText(from, reader.openLine)];
@@ -71,13 +71,13 @@ export async function scrapeApiserver(
     const access =
       (await metricsByKubectl(target, context, { signal, timeoutMs: TIMEOUT_MS })) ?? serverIn(target, context);
     const scraped = await ('bytes' in access
-      ? read(access.bytes, `the answer of ${access.context}`, OperationError, AbortSignal.timeout(TIMEOUT_MS))
+      ? read(access.bytes, `the response from ${access.context}`, OperationError, AbortSignal.timeout(TIMEOUT_MS))
       : get(access));
     return { ...scraped, context: access.context };
   }
   if (saved?.metrics.size === 0) {
     throw new UsageError(
-      `--apiserver ${target} is not a kubeconfig, and not the metrics of a kube-apiserver: save them uncompressed, with kubectl get --raw /metrics`,
+      `--apiserver ${target} is neither a kubeconfig nor kube-apiserver metrics: save the metrics uncompressed with kubectl get --raw /metrics`,
     );
   }
   if (context !== undefined) throw new UsageError('--context needs --apiserver KUBECONFIG');
@@ -91,8 +91,8 @@ async function* bodyOf({ url, tls, headers }: Apiserver, signal: AbortSignal): A
   try {
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     const { statusCode = 0 } = response;
-    const advice = [401, 403].includes(statusCode) ? ': use a kubeconfig whose account may read /metrics' : '';
-    if (statusCode !== 200) throw new Error(`it answered ${statusCode}${advice}`);
+    const advice = [401, 403].includes(statusCode) ? ': use a kubeconfig with read access to /metrics' : '';
+    if (statusCode !== 200) throw new Error(`the server returned HTTP ${statusCode}${advice}`);
     yield* response;
     // An answer without a length just ends when the request is aborted.
     signal.throwIfAborted();

@@ -66,7 +66,9 @@ export async function apiserverRequests(target: string): Promise<Requests> {
   const used = { names: [...NAMES.requests, ...NAMES.objects, ...NAMES.fetched], neededLabels: NEEDED_LABELS };
   const { metrics, isSaved } = await scrapeApiserver(target, used, {});
   if (isSaved)
-    throw new OperationError('--apiserver: saved metrics do not show the present reads: use a URL or a kubeconfig');
+    throw new OperationError(
+      '--apiserver: saved metrics cannot show the current read rates: use a URL or a kubeconfig',
+    );
   return requestsIn(metrics, byKind(metrics, 'objects'));
 }
 
@@ -140,12 +142,13 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
   const hasOnlyCounts = requests.size === 0 && counts.size > 0;
   if (!hasOnlyCounts && (started === undefined || counts.size === 0 || requests.size === 0)) {
     throw new OperationError(
-      '--apiserver: these are not the metrics of a kube-apiserver of version 1.23 or newer, or only a part of them: use all that kubectl get --raw /metrics prints',
+      '--apiserver: the metrics are incomplete, or not from kube-apiserver 1.23 or later: use the full output of kubectl get --raw /metrics',
     );
   }
-  if (another !== undefined) throw new OperationError('--apiserver: these are several scrapes in one: use one of them');
+  if (another !== undefined)
+    throw new OperationError('--apiserver: the input contains several scrapes: use a single scrape');
   if (![...counts.values()].some((count) => count > 0)) {
-    throw new OperationError('--apiserver: it has not counted its objects yet: try again in two minutes');
+    throw new OperationError('--apiserver: kube-apiserver has not counted its objects yet: try again in two minutes');
   }
   const renewalsPerS = Math.max(0, counts.get('nodes') ?? 0) / RENEW_LEASE_S;
   const renewedS = renewalsPerS > 0 ? (requests.get('leases')?.get('update') ?? 0) / renewalsPerS : 0;
@@ -177,28 +180,26 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
         0,
       ),
     },
-    source: `metrics of kube-apiserver${knownS === undefined ? '' : `, which started ${formatSeconds(knownS)} ago`}`,
+    source: `kube-apiserver metrics${knownS === undefined ? '' : ` covering ${formatSeconds(knownS)} of uptime`}`,
     sizeSpread: 1.15,
     rateSpread: knownS === undefined || isShort ? 2 : 1.35,
     kinds: kinds.filter(({ count, updatesPerS = 0, createsPerS = 0 }) => count + updatesPerS + createsPerS > 0),
     rateWarnings: [
-      upS === 0 && 'The metrics tell no rates of writes, so usual ones are assumed.',
-      upS > 0 &&
-        knownS === undefined &&
-        'The metrics do not tell when they were taken, so the rates of writes are estimated.',
+      upS === 0 && 'The metrics contain no write rates, so typical rates are assumed.',
+      upS > 0 && knownS === undefined && 'The metrics have no timestamp, so the write rates are estimated.',
       isShort &&
-        `This apiserver has counted the writes of only ${formatSeconds(upS)}, too few to tell the usual rates and how far the cluster can grow: plan again when it has run for an hour, or add --prometheus.`,
+        `The metrics cover only ${formatSeconds(upS)} of writes, which is too short for reliable write rates and scaling limits. Plan again after an hour of kube-apiserver uptime, or add --prometheus.`,
       renewalsPerS > 0 &&
         renewedS < LEAST_SEEN_SHARE * upS &&
-        `This apiserver saw only ${formatShare(renewedS / upS)} of the heartbeats of the nodes. If there are several, the rates are too low: add --prometheus, or use --endpoints.`,
+        `This kube-apiserver handled only ${formatShare(renewedS / upS)} of the node heartbeats. If there are several replicas, the write rates are underestimated: add --prometheus, or use --endpoints.`,
     ].filter((text) => text !== false),
     warnings: [
       hasOnlyCounts &&
-        'These are only a part of the metrics. Kinds that they leave out are missing from the plan: add them with --object, or use all metrics.',
+        'The metrics are incomplete, and the plan omits any resource type that they do not list. Add those with --object, or use the full metrics.',
       missing.length > 0 &&
-        `The metrics have no count of ${missing.join(' or ')}, so the plan leaves out their objects and writes.`,
+        `The metrics have no count of ${missing.join(' or ')}, so the plan omits their objects and writes.`,
       uncounted.length > 0 &&
-        `kube-apiserver could not count its ${uncounted.slice(0, MOST_NAMED_KINDS).join(', ')}${uncounted.length > MOST_NAMED_KINDS ? ' and more' : ''}.`,
+        `kube-apiserver could not count ${uncounted.slice(0, MOST_NAMED_KINDS).join(', ')}${uncounted.length > MOST_NAMED_KINDS ? ' and more' : ''}.`,
     ].filter((text) => text !== false),
   };
 }

@@ -59,7 +59,7 @@ function assertCarried({ kinds, compactEveryS, measured }: Cluster, growth: numb
   for (const [limit, value] of figures) {
     if (growth * value <= limit.most) continue;
     throw new UsageError(
-      `this cluster is over the limit of ${limitText(limit)} for ${limit.what}, far beyond any etcd: check its numbers and their units, or plan for a part of it`,
+      `this cluster is over the limit of ${limitText(limit)} for ${limit.what}, far more than etcd can handle: check the numbers and their units, or plan for part of the cluster`,
     );
   }
 }

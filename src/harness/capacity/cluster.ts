@@ -199,29 +199,33 @@ export interface ClusterSizes {
   readonly eventTtlS: number;
 }
 
-const NVSENTINEL = 'scale test report of NVSentinel, 2026';
+const NVSENTINEL = 'NVSentinel scale test report, 2026';
 const RECORDED = 'recorded from kube-apiserver 1.34.4';
 const UNPUBLISHED = 'no published figure';
 const DAY_S = 86_400;
 
-const podLifeS = assumed('life of a pod', [DAY_S / 4, DAY_S, 4 * DAY_S], `a day; ${UNPUBLISHED}`);
+const podLifeS = assumed('pod lifetime', [DAY_S / 4, DAY_S, 4 * DAY_S], `one day; ${UNPUBLISHED}`);
 const statusOfPods = assumed(
-  'status writes of a running pod',
+  'pod status update rate',
   [0.5 / 3600, 1 / 3600, 3 / 3600],
-  `one an hour; ${UNPUBLISHED}`,
+  `one per hour; ${UNPUBLISHED}`,
 );
-const eventsOfPods = assumed('events of a new pod', [4, 5, 8], 'over 60,000 events for 15,000 pods');
-const eventsOfNodes = assumed('events of a node', [1 / 3600, 3.5 / 3600, 10 / 3600], NVSENTINEL);
-const writesOfPods = measured('writes of a pod from creation to deletion', 7, RECORDED);
-const lease = assumed('size of a Lease', [500, 700, 870], `${RECORDED}, and ${NVSENTINEL}`);
-const node = assumed('size of a node', [8_000, 17_000, 55_000], `15 to 20 KB; 54 KB with GPUs (${NVSENTINEL})`);
-const statusOfNodes = assumed('status writes of a node', [1 / 300, 1 / 230, 1 / 100], `every 230 s (${NVSENTINEL})`);
-const pod = assumed('size of a pod', [5_000, 9_600, 20_000], `9.6 KB (${NVSENTINEL}); many have 10 to 20 KB`);
-const event = assumed('size of an event', [500, 700, 1_500], RECORDED);
-const leaders = assumed('leader elections', [5, 8, 16], `controller manager, scheduler and operators; ${UNPUBLISHED}`);
+const eventsOfPods = assumed('events per new pod', [4, 5, 8], 'over 60,000 events for 15,000 pods');
+const eventsOfNodes = assumed('event rate per node', [1 / 3600, 3.5 / 3600, 10 / 3600], NVSENTINEL);
+const writesOfPods = measured('writes per pod lifecycle', 7, RECORDED);
+const lease = assumed('Lease size', [500, 700, 870], `${RECORDED}, and ${NVSENTINEL}`);
+const node = assumed('Node object size', [8_000, 17_000, 55_000], `15 to 20 KB; 54 KB with GPUs (${NVSENTINEL})`);
+const statusOfNodes = assumed('node status update rate', [1 / 300, 1 / 230, 1 / 100], `every 230 s (${NVSENTINEL})`);
+const pod = assumed('pod size', [5_000, 9_600, 20_000], `9.6 KB (${NVSENTINEL}); many have 10 to 20 KB`);
+const event = assumed('event size', [500, 700, 1_500], RECORDED);
+const leaders = assumed(
+  'number of leader election Leases',
+  [5, 8, 16],
+  `controller manager, scheduler and operators; ${UNPUBLISHED}`,
+);
 const secrets = assumed('Secrets and ConfigMaps per pod', [0.2, 0.7, 2], UNPUBLISHED);
 const secret = assumed(
-  'size of a Secret or ConfigMap',
+  'Secret and ConfigMap size',
   [1_500, 2_900, 8_000],
   '2.9 KB, the mean of 2,592 Secrets (gardener/etcd-backup-restore#597)',
 );
@@ -232,9 +236,9 @@ const others = assumed(
 );
 const other = assumed('size of other objects', [800, 1_800, 4_000], `1 KB to 3 KB (${NVSENTINEL})`);
 const writesOfOthers = assumed(
-  'writes of other objects for a new pod',
+  'writes to other objects per new pod',
   [2, 4, 10],
-  `status of their owners; ${UNPUBLISHED}`,
+  `status updates of pod owners; ${UNPUBLISHED}`,
 );
 
 /** A few writes per commit leave pages emptier than the usual mix does. Source: pages.ts, for 1 to 100 nodes. */

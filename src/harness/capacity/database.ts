@@ -75,7 +75,7 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Readi
     compactEveryS,
     ...(!isKubernetes && retentionOf(ageS)),
     ...(file && { contents: await runningContents(control, { store, samples, tally, watchedS, historyS }, file) }),
-    source: `a sample of the objects in etcd, and its writes of ${formatSeconds(Number(watchedS.toPrecision(2)))}`,
+    source: `a sample of etcd’s objects and ${formatSeconds(Number(watchedS.toPrecision(2)))} of observed writes`,
     sizeSpread: 1.2,
     rateSpread: sampledRateSpread(watchedS),
     kinds,

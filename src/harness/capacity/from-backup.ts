@@ -17,8 +17,8 @@ import { type Observed, type ObservedKind, sampledRateSpread, withSmallKindsAdde
 import { firstDirectory, hasKnownKinds, kindOfKey, MOST_KINDS, NO_KEYS, retentionOf, type Store } from './store.ts';
 
 const NO_RATES =
-  'A backup without Kubernetes does not tell how often its keys are written: use --endpoints to measure that.';
-const UNKNOWN_AGE = `The backup does not show how old its history is, so the write rates assume a compaction every ${formatSeconds(COMPACT_EVERY_S)}: add --compaction-interval.`;
+  'Write rates cannot be derived from a backup without Kubernetes data. Use --endpoints to measure them.';
+const UNKNOWN_AGE = `The age of the history in this backup is unknown, so the write rates assume a compaction every ${formatSeconds(COMPACT_EVERY_S)}. Set --compaction-interval if yours differs.`;
 /** The minimum. An unmeasured history covers one to two compaction intervals. */
 const RATE_SPREAD = 1.35;
 /** Assumed: the interval is between 1 and 25 min. */
@@ -80,7 +80,7 @@ export function observeBackup(
     writes[createRevisionOf(kv) === main ? 'creates' : 'updates']++;
     writes.bytes += value.length;
   }
-  if (!hasPrefix) throw new OperationError(`it has no keys below ${keyPrefix}: check --etcd-prefix`);
+  if (!hasPrefix) throw new OperationError(`the backup has no keys under ${keyPrefix}: check --etcd-prefix`);
   const { isKubernetes } = store;
   const { retention, warnings } = retentionOf(compactedAt === 0 ? undefined : Infinity);
   // Only kube-apiserver's compactions tell how old the history is.
@@ -94,7 +94,7 @@ export function observeBackup(
     : `${formatSeconds(compactEveryS)} to ${formatSeconds(2 * compactEveryS)}`;
   return {
     ...(!isKubernetes && { retention, warnings: [...warnings, NO_RATES] }),
-    source: historyS ? `a backup of etcd, with the writes of its last ${span}` : 'a backup of etcd',
+    source: historyS ? `an etcd backup with ${span} of write history` : 'an etcd backup',
     present: { fileBytes },
     compactEveryS: measuredEveryS,
     sizeSpread: 1.05,

@@ -41,14 +41,14 @@ export function trendOf({ members, stepS, warnings }: History): Trend {
   const fileBytes = now('dbSizeBytes');
   if (fileBytes === undefined || steps.length === 0) {
     throw new OperationError(
-      '--prometheus: a plan needs two scrapes of etcd_mvcc_db_total_size_in_bytes and etcd_server_proposals_applied_total: try a shorter --since, and check that Prometheus keeps them',
+      '--prometheus: a plan needs at least two samples of etcd_mvcc_db_total_size_in_bytes and etcd_server_proposals_applied_total: try a shorter --since, and check that Prometheus stores these metrics',
     );
   }
   const span = formatSeconds((endMs - readings[0]!.atMs) / 1000);
   const growthPerMonth = growthOf(readings, endMs);
-  const tooShort = `The history covers ${span}; it takes ${LEAST_DAYS} days to measure growth.`;
+  const tooShort = `Prometheus returned only ${span} of data. Measuring growth requires ${LEAST_DAYS} days.`;
   return {
-    source: `${span} in Prometheus, in steps of ${formatSeconds(total('seconds') / steps.length)}`,
+    source: `${span} of Prometheus data at ${formatSeconds(total('seconds') / steps.length)} resolution`,
     present: { fileBytes, quotaBytes: now('quotaBytes') },
     members: latest.length,
     writesPerS: total('writes') / total('seconds'),
@@ -57,7 +57,7 @@ export function trendOf({ members, stepS, warnings }: History): Trend {
     keys: now('keys'),
     bytesPerWrite: total('bytes') / Math.max(1, total('writes')) || undefined,
     warnings: [
-      ...warnings.map((text) => `Prometheus warns: ${text}`),
+      ...warnings.map((text) => `Prometheus warning: ${text}`),
       ...(growthPerMonth === undefined ? [tooShort] : []),
     ],
   };

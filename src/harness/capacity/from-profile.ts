@@ -49,7 +49,7 @@ export function observeProfile(profile: Profile, stated: Stated = {}): Observed 
   const unpaced = profile.sources.find(isUnpacedWriter);
   if (unpaced !== undefined) {
     throw new UsageError(
-      `${profile.name}: source "${unpaced.name}" sends as fast as etcd answers, so it has no rate to plan for: run it, and use plan --run`,
+      `${profile.name}: source "${unpaced.name}" has no fixed request rate to plan for: run the profile first, then use plan --run`,
     );
   }
   const objects = objectsOf(profile, stated);
@@ -99,11 +99,11 @@ function warningsAbout(kinds: Kinds): string[] {
   const assumed = new Set(kinds.flatMap(({ name, sizeSpread }) => (sizeSpread ? sizeParameterOf(name) : [])));
   return [
     kept &&
-      `Nothing deletes the ${kept} that this load creates. The plan counts those of one run; if the load goes on, it fills any quota.`,
+      `This workload never deletes the ${kept} that it creates. The plan includes one run’s worth; if the workload continues, it fills any quota.`,
     growing &&
-      `This workload creates more ${growing} than it deletes. The plan counts the surplus of one run; if it keeps growing, it fills any quota.`,
+      `This workload creates more ${growing} than it deletes. The plan includes one run’s surplus; if the workload continues, it fills any quota.`,
     assumed.size > 0
-      ? `Object sizes are assumed, and yours can be several times larger: set ${[...assumed].sort().join(', ')}, or use --snapshot.`
+      ? `Object sizes are assumed, and actual sizes can be several times larger. Specify them with --set (${[...assumed].sort().join(', ')}), or plan from a backup with --snapshot.`
       : '',
   ].filter((text) => text !== '');
 }

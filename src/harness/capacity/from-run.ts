@@ -40,7 +40,7 @@ export function clusterOfRun(run: Run, objects: LoadObjects, statedEveryS?: numb
       otherBytes: dbSizeStartBytes ?? 0,
     }),
     ...(kind !== 'bundled' && { version }),
-    ...(isMeasured(walFsyncMs) && { syncMs: measured('time of a WAL sync', walFsyncMs.p50, 'this run', 1.3) }),
+    ...(isMeasured(walFsyncMs) && { syncMs: measured('WAL fsync latency', walFsyncMs.p50, 'this run', 1.3) }),
   };
 }
 

@@ -42,7 +42,7 @@ export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): C
   });
   const warning =
     unwritten.length > 0 &&
-    `No writes are planned for ${unwritten.map(({ name }) => name).join(', ')}, but rewrites can fill etcd. Add the rate of all of them, as in --object ${unwritten[0]!.name}=COUNT:SIZE:10/s`;
+    `The plan assumes no writes to ${unwritten.map(({ name }) => name).join(', ')}, but frequent updates can fill the database. Add the total write rate, such as --object ${unwritten[0]!.name}=COUNT:SIZE:10/s`;
   return {
     ...cluster,
     kinds: [...cluster.kinds.filter((kind) => !replaced.includes(kind)), ...known.values()],

@@ -30,7 +30,7 @@ export function carriedSize(
   }
   if (order.headroom?.isLowerBound === false) {
     const { factor: low, missedFactor: high = low } = order.headroom;
-    const because = ['The highest rate that met the limits of the run'];
+    const because = ['The highest request rate at which the run met its SLOs'];
     limits.push({ growth: { value: Math.sqrt(low * high), low, high, because }, limit: 'load' });
   }
   if (order.volumeLimit !== undefined) {

@@ -35,7 +35,7 @@ export async function metricsByKubectl(
   );
   if (view.code === 'ENOENT') return undefined;
   if (view.failed || view.stdout === '')
-    throw new UsageError(`--apiserver ${path}: ${view.stderr || 'it names no server'}`);
+    throw new UsageError(`--apiserver ${path}: ${view.stderr || 'the kubeconfig has no server address'}`);
   // --raw drops the path of the server, by which proxies such as Rancher tell their clusters apart.
   const prefix = view.stdout.replace(/^(\w+:\/\/)?[^/]*|\/+$/g, '');
   async function* bytes(): AsyncGenerator<Uint8Array> {
@@ -45,7 +45,7 @@ export async function metricsByKubectl(
     });
     yield* kubectl.stdout;
     const { failed, stderr } = await kubectl;
-    if (failed) throw new Error(`kubectl: ${stderr.trim() || 'no answer'}`);
+    if (failed) throw new Error(`kubectl: ${stderr.trim() || 'no output'}`);
   }
   return { context, bytes: bytes() };
 }
@@ -86,7 +86,7 @@ function readConfig<Config>(path: string, schema: z.ZodType<Config>): Config {
   const bytes = readBytes(path);
   const parsed = schema.safeParse(attempt((): unknown => parse(decodeText(bytes))));
   if (parsed.success) return parsed.data;
-  throw new UsageError(`--apiserver ${path} is not a kubeconfig: use one, or the URL of a kube-apiserver`);
+  throw new UsageError(`--apiserver ${path} is not a kubeconfig: pass a kubeconfig or a kube-apiserver URL`);
 }
 
 /** A file with one context needs no current one. */
@@ -95,7 +95,7 @@ function contextIn(path: string, wanted: string | undefined): string {
   const names = contexts.map(({ name }) => name);
   const name = [wanted, current, names.length === 1 ? names[0] : undefined].find(Boolean);
   if (name && names.includes(name)) return name;
-  const fault = name ? `context ${name} does not exist` : 'no context is current';
+  const fault = name ? `context ${name} does not exist` : 'no current context is set';
   throw new UsageError(
     `--apiserver ${path}: ${fault}: choose ${names.join(' or ')} with plan --context or kubectl config use-context`,
   );
@@ -120,7 +120,7 @@ export function serverIn(path: string, wanted: string | undefined): Apiserver & 
   const token = user.token ?? content(undefined, user.tokenFile)?.toString('utf8').trim();
   if (token === undefined && cert === undefined) {
     throw new UsageError(
-      `--apiserver ${path} has neither a token nor a certificate: install kubectl, which runs its login plugin`,
+      `--apiserver ${path} has neither a token nor a certificate: install kubectl to use a credential plugin`,
     );
   }
   return {

@@ -19,17 +19,17 @@ export function withMeasuredSize(cluster: Cluster, overhead: Overhead): Cluster 
   const otherBytes = Math.max(0, fileBytes - estimatedBytes);
   // Where the objects were measured, the rest cannot be more of them.
   const doubtedBytes = hasSizes && !isGiven ? 0 : Math.max(0, otherBytes - USUAL_FREE_BYTES);
-  const rest = `${formatShare(otherBytes / fileBytes)} of the ${formatBytes(fileBytes)}`;
+  const share = `${formatShare(otherBytes / fileBytes)} of the ${formatBytes(fileBytes)} database`;
   // A managed service gives no access to backups.
-  const hint = cluster.present?.isManaged ? '' : ' plan --snapshot FILE shows what they are.';
+  const hint = cluster.present?.isManaged ? '' : ' For a breakdown, use plan --snapshot FILE.';
   const larger =
     cluster.contents === undefined
-      ? `${rest} are not explained: they may be history, free pages or other objects, and more nodes do not multiply them.${hint}`
-      : `${rest} are more than the objects and their writes need, so more nodes do not multiply them.`;
-  const smaller = `The file has ${formatBytes(fileBytes)}, but its objects and writes suggest ${formatBytes(estimatedBytes)}. The range of the plan covers that: a new or defragmented file grows back.`;
+      ? `${share} is unaccounted for, and may be history, free pages or other objects. The estimate does not scale this part with the node count.${hint}`
+      : `${share} is not accounted for by its objects and write rates. The estimate does not scale this part with the node count.`;
+  const smaller = `The database file (${formatBytes(fileBytes)}) is smaller than its objects and write rates suggest (${formatBytes(estimatedBytes)}). A new or defragmented file grows back, so the range of the estimate includes the larger size.`;
   const warning = otherBytes > 0 ? larger : smaller;
   const agrees = Math.max(fileBytes / estimatedBytes, estimatedBytes / fileBytes) < AGREES_WITHIN;
-  const exact = measured('size of the file', fileBytes, 'the present database');
+  const exact = measured('database file size', fileBytes, 'the current database');
   const file = { ...exact, high: Math.max(fileBytes, estimatedBytes) };
   return {
     ...cluster,

@@ -35,33 +35,29 @@ const PAGES_PER_COMMIT = 8;
 const BACKTEST = 'back-test on etcd 3.6.16';
 
 /** The overhead of a model that misses something, from runs that it was not fitted to. */
-const SYNC_MS = assumed('time of a WAL sync', [0.1, 1, 5], 'a disk that is good enough for etcd');
+const SYNC_MS = assumed('WAL fsync latency', [0.1, 1, 5], 'a disk that is suitable for etcd');
 /** What the model leaves out: entries of etcd itself, and the uneven times at which writes arrive. */
-const LOG_ERROR = measured('overhead of the log', 1, BACKTEST, 1.05);
-const SYNC_ERROR = measured('writes that share a sync', 1, BACKTEST, 1.15);
-const MEMORY_ERROR = assumed('memory of the Go runtime', [0.8, 1, 1.25], BACKTEST);
+const LOG_ERROR = measured('WAL overhead', 1, BACKTEST, 1.05);
+const SYNC_ERROR = measured('writes per fsync', 1, BACKTEST, 1.15);
+const MEMORY_ERROR = assumed('Go runtime memory', [0.8, 1, 1.25], BACKTEST);
 /** The low end is an entry itself, plus the mean garbage of Go's collector. */
-const LOG_COPIES = assumed('memory per byte of the Raft log', [1.5, 3, 3], BACKTEST);
+const LOG_COPIES = assumed('memory per byte of Raft log', [1.5, 3, 3], BACKTEST);
 /** etcd maps its database into memory, but the kernel does not load pages that nobody reads. */
-const DATABASE_IN_MEMORY = assumed('part of the database in memory', [0.75, 1, 1], BACKTEST);
+const DATABASE_IN_MEMORY = assumed('share of the database in memory', [0.75, 1, 1], BACKTEST);
 const DEFRAGMENT_S_PER_GB = assumed(
-  'defragmentation per GB',
+  'defragmentation time per GB',
   [1.5, 3, 5],
   '2 to 3.7 s/GB (etcd-io/etcd#20952, gardener/etcd-backup-restore#1052)',
 );
 const DEVICE_WRITES_PER_SYNC = assumed(
-  'device writes per sync',
+  'device writes per fsync',
   [1, 2, 3],
-  'the data, and the journal of the file system; 2.13 were counted on gp2',
+  'data plus filesystem journal; 2.13 measured on gp2',
 );
-const RESTORE_S_PER_GB = assumed('restore per GB', [2, 4, 10], 'reads and checks the file, besides writing it');
-export const NETWORK_BYTES_PER_S = assumed('speed of the network', [60e6, 120e6, 1e9], 'etcd hardware guide: 1 GbE');
+const RESTORE_S_PER_GB = assumed('restore time per GB', [2, 4, 10], 'a restore reads, verifies and writes the file');
+export const NETWORK_BYTES_PER_S = assumed('network bandwidth', [60e6, 120e6, 1e9], 'etcd hardware guide: 1 GbE');
 /** Only the high end of an estimate takes it for objects. */
-const UNEXPLAINED_GROWS = assumed(
-  'what is not explained in the database',
-  [0, 0, 1],
-  'history and free pages, or objects',
-);
+const UNEXPLAINED_GROWS = assumed('unaccounted database space', [0, 0, 1], 'may be history, free pages or objects');
 /** Source: assumed; the syncs of new files, whatever their size. */
 const LEAST_MAINTENANCE_S = 0.1;
 
@@ -112,7 +108,7 @@ function overheadFrom({ used, file }: PageUse, packed = used): Overhead {
   const pages = measured('free space within pages', used, BACKTEST, 1.05);
   return {
     pages: { ...pages, low: Math.min(pages.low, packed) },
-    file: measured('free pages that the file keeps', file / used, BACKTEST, 1.08),
+    file: measured('free pages in the file', file / used, BACKTEST, 1.08),
   };
 }
 

@@ -124,7 +124,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
   const hasRates = kinds.some(({ updatesPerS }) => updatesPerS !== undefined);
   const { ratesOrigin = hasRates ? origin : 'assumed' } = observed;
   // One figure for all rates: if the cluster is busier than usual, most of its objects are.
-  const busy = { ...measured('rate of writes', 1, source, rateSpread), origin: ratesOrigin };
+  const busy = { ...measured('write rate', 1, source, rateSpread), origin: ratesOrigin };
   const times = (perS: number | undefined, usually: Quantity = none): Quantity =>
     perS === undefined ? usually : (read) => perS * read(busy);
   // kube-apiserver knows the sizes only of what it caches, so never those of events.
@@ -152,7 +152,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
   const parameters = new Map(
     kinds
       .flatMap(({ assumedInputs = [] }) => assumedInputs)
-      .map(({ name, low, high }) => [name, assumed(name, [low, 1, high], 'the default of the profile')]),
+      .map(({ name, low, high }) => [name, assumed(name, [low, 1, high], 'profile default')]),
   );
   const cluster: Cluster = {
     ...size,
@@ -216,7 +216,7 @@ function sizeOf(
   const what = `size of ${name}`;
   if (valueBytes !== undefined && valueBytes > 0)
     return { ...measured(what, valueBytes, source, own ?? sizeSpread), origin };
-  return assumed(what, USUAL_BYTES[name] ?? (name.includes('.') ? CUSTOM_RESOURCE_BYTES : OTHER_BYTES), 'usual size');
+  return assumed(what, USUAL_BYTES[name] ?? (name.includes('.') ? CUSTOM_RESOURCE_BYTES : OTHER_BYTES), 'typical size');
 }
 
 /** A factor on the sizes of all these kinds. Their errors are independent, so they partly cancel out. */

@@ -73,7 +73,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const compacted = withRetention(options.cluster, growthAfter(months));
   const overheadNow = overheadOf(compacted);
   const cluster = completed(compacted, objects, overheadNow);
-  const nothing = `${source}: there are no objects and no writes to plan for`;
+  const nothing = `${source}: no objects or writes to plan for`;
   if (cluster.kinds.length === 0) throw new UsageError(nothing);
   const ordering = {
     growth: growthAfter(months),

@@ -24,7 +24,7 @@ export const OTHER_KIND = 'other';
 /** Assumed: more directories than these are names, not kinds. */
 export const MOST_KINDS = 30;
 export const NO_KEYS =
-  'this etcd has no keys, so nothing tells its load: use --nodes N or --profile with etcdmark plan';
+  'this etcd has no keys, so its workload cannot be estimated: use etcdmark plan with --nodes N or --profile';
 
 /** The kind of the object with this key, without anything else from the key. */
 export function kindOfKey(key: ByteString, keyPrefix: string): string {
@@ -86,7 +86,7 @@ export async function findStore(control: Ranges, given?: string): Promise<Store>
   const { count, kvs } = await below(given ?? '');
   if (count === 0) {
     throw new OperationError(
-      given === undefined ? NO_KEYS : `this etcd has no keys below ${given}: check --etcd-prefix`,
+      given === undefined ? NO_KEYS : `this etcd has no keys under ${given}: check --etcd-prefix`,
     );
   }
   const directory = firstDirectory(kvs[0]!.key);
@@ -129,7 +129,7 @@ export function retentionOf(
 ): Required<Pick<Observed, 'retention'>> & { warnings: string[] } {
   if (historyS !== undefined && historyS <= LONGEST_RETENTION_S) {
     const everyS = Math.max(LEAST_RETENTION_S, Math.round(historyS));
-    const text = `The history of this etcd covers about ${formatSeconds(everyS)} of writes. Check that it is compacted that often, as --auto-compaction-retention does.`;
+    const text = `This etcd retains about ${formatSeconds(everyS)} of history. Check that it is compacted at that interval, for example by --auto-compaction-retention.`;
     return { retention: { everyS, isSeen: true }, warnings: [text] };
   }
   return { retention: NO_COMPACTION, warnings: [] };

@@ -27,7 +27,7 @@ export async function* watchWrites(
   const end = clock.after(1000 * durationS, () => stream.cancel());
   try {
     for await (const { events, canceled, cancelReason } of stream) {
-      if (canceled) throw new OperationError(`etcd ended the watch: ${endedText(cancelReason)}`);
+      if (canceled) throw new OperationError(`etcd canceled the watch: ${endedText(cancelReason)}`);
       for (const { type, kv } of events) {
         if (kv === undefined) continue;
         const change = type === EventType.DELETE ? 'delete' : kv.version === 1 ? 'create' : 'update';
@@ -43,9 +43,9 @@ export async function* watchWrites(
 
 /** etcd gives no reason if a watch fell behind a compaction. */
 function endedText(reason: string): string {
-  if (reason === '') return 'it was too slow. Run this again, on a machine near the members';
+  if (reason === '') return 'the client fell behind. Retry from a host closer to the members';
   const next = /permission|auth|user/i.test(reason)
-    ? 'Use a --user who may read the keys of Kubernetes'
-    : 'Run this again';
+    ? 'Use a --user with read access to the Kubernetes keys'
+    : 'Retry the command';
   return `${reason}. ${next}`;
 }

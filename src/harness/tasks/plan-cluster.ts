@@ -63,16 +63,16 @@ export function withOneSource(args: PlanArguments, context: TaskContext): PlanAr
   const described = args.nodes !== undefined ? '--nodes' : hasOnlyObjects ? '--object' : undefined;
   const source = first ?? (hasProfile(args) ? '--profile' : described);
   if (source === undefined) {
-    throw new UsageError(
-      'say which cluster to plan for: add --apiserver URL, --endpoints HOST:PORT, or --nodes N --pods N',
-    );
+    throw new UsageError('no cluster specified: add --apiserver URL, --endpoints HOST:PORT, or --nodes N --pods N');
   }
   const knownText = (flag: string): string =>
-    `${flag} is for --nodes; ${source} knows it already. For another size, add --what-if`;
+    `${flag} cannot be combined with ${source}, which provides this value: remove ${flag}, or use --what-if to plan for another size`;
   const [unused] = first === undefined ? [] : flagsOf('churn', 'eventTtl');
   if (unused !== undefined) throw new UsageError(knownText(unused));
   if (args.churn !== undefined && hasProfile(args))
-    throw new UsageError('--churn is for --nodes alone; a profile has its own rate of new pods: remove --churn');
+    throw new UsageError(
+      '--churn cannot be combined with a profile, which sets its own pod creation rate: remove --churn',
+    );
   const [period] = flagsOf('sinceS', 'untilMs');
   if (period !== undefined && args.prometheus === undefined) throw new UsageError(`${period} needs --prometheus URL`);
   if (first === undefined) return args;
@@ -92,7 +92,7 @@ export function plannedLoad(args: PlanArguments, context: TaskContext): { name: 
   if (!hasProfile(args)) return undefined;
   const profiles = profilesOf(args, context);
   const profile = (profiles.length > 1 ? heaviestOf(profiles) : undefined) ?? profiles[0]!;
-  if (profiles.length > 1) context.progress.note(`The plan is for ${profile.name}, which writes the most.`);
+  if (profiles.length > 1) context.progress.note(`Planning for ${profile.name}, the most write-heavy profile.`);
   return { name: profileNamesOf(args, context)[profiles.indexOf(profile)]!, profile };
 }
 
@@ -142,7 +142,7 @@ function assumedCluster(
   nodes: number,
 ): Described {
   return {
-    source: 'Usual sizes and rates, assumed for this number of nodes and pods',
+    source: 'Assumes typical object sizes and write rates',
     cluster: {
       ...usualCluster({ nodes, pods: pods ?? PODS_PER_NODE * nodes, podsPerS: churn, eventTtlS: eventTtl }),
       members: DEFAULT_MEMBERS,
@@ -161,8 +161,8 @@ function assumedCluster(
 /** The etcd of another program. `makePlan` adds the objects themselves; here they decide the use of pages. */
 function onlyObjects({ object, compactionInterval }: PlanArguments): Described {
   const kinds = object.map(({ updatesPerS = 0, ...kind }) => ({ ...kind, updatesPerS, createsPerS: 0 }));
-  const warnings = ['This etcd holds only the given objects. For a Kubernetes cluster, add --nodes.'];
-  const source = 'The given objects';
+  const warnings = ['The plan includes only the objects given with --object. For a Kubernetes cluster, add --nodes.'];
+  const source = 'From --object';
   const exact = { origin: 'given', sizeSpread: 1, rateSpread: 1 } as const;
   const ratesOrigin = object.every(({ updatesPerS }) => updatesPerS !== undefined) ? 'given' : 'assumed';
   const given: Observed = { kinds, source, ratesOrigin, warnings, retention: NO_COMPACTION, ...exact };
@@ -201,7 +201,7 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
     const { members } = await control.memberList({});
     const [proxy] = await findProxies(control);
     if (proxy !== undefined)
-      progress.note(`${proxy} is etcd's grpc-proxy, which hides how many members there are: add --members N`);
+      progress.note(`${proxy} is an etcd grpc-proxy, which hides the member count: add --members N`);
     const reader = proxy === undefined ? control : withoutCache(control);
     const { version, dbSize = 0, dbSizeInUse = 0 } = (await control.status({}).catch(() => undefined)) ?? {};
     const present = await presentDatabase(control, connection, clock);
@@ -220,7 +220,7 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
 export function describedRun(run: Run, compactEveryS?: number): Described {
   const { profile, target, knee, disk, facts } = run;
   return {
-    source: `From the run of ${profile.name} on ${run.startedAt.slice(0, 10)}`,
+    source: `From the ${profile.name} run on ${run.startedAt.slice(0, 10)}`,
     stated: run.cluster,
     cluster: withGivenSize(
       clusterOfRun(run, storedObjects(run), compactEveryS),
@@ -240,7 +240,7 @@ function storedObjects({ profile: { name, scale }, command, total, facts, cluste
   if (!profileNames().includes(name) || /\.ya?ml\b/.test(command)) {
     if (facts?.objects) return facts.objects;
     throw new UsageError(
-      `--run: this run does not hold the objects of its profile ${name}: use --profile with its file, or run it again`,
+      `--run: this run did not record the objects of its profile ${name}: use --profile with the profile file, or repeat the run`,
     );
   }
   const [nodes, pods, rateScale] = ['--nodes', '--pods', '--rate-scale'].map((flag) => {

@@ -10,19 +10,19 @@ import { option, text, toggle } from './options.ts';
 
 export const ACCEPTANCE_OPTIONS = {
   plan: option('--plan', text('FILE'), 'Check size, IOPS, throughput and latency against the output of plan --json'),
-  requireMount: toggle('--require-mount', 'Refuse a path that is not on a mount of its own'),
+  requireMount: toggle('--require-mount', 'Exit with an error unless the path is on a dedicated mount'),
 };
 
 export function readPlan(name: string, { results }: TaskContext): Plan {
   const result = results?.get(name) ?? resultIn(name);
   if (result.kind !== 'plan') {
     throw new UsageError(
-      `--plan ${name} holds a result of the kind ${result.kind}: use the output of etcdmark plan --json`,
+      `--plan ${name} contains a result of kind ${result.kind}, not a plan: use the output of etcdmark plan --json`,
     );
   }
   if (!Object.hasOwn(result, 'order')) {
     throw new UsageError(
-      `--plan ${name} is from a release that planned no burst: make it again with etcdmark plan --json`,
+      `--plan ${name} is from an earlier release that did not size for bursts: regenerate it with etcdmark plan --json`,
     );
   }
   if (result.managed !== undefined) {
@@ -36,7 +36,7 @@ export function readPlan(name: string, { results }: TaskContext): Plan {
 function resultIn(name: string): Result {
   const json = readUserText(name, '--plan');
   if (/^\s*\{/.test(json) && /"kind"\s*:/.test(json)) return parseResult(json, name);
-  const what = json.trim() === '' ? 'is empty' : 'is not a plan in JSON';
+  const what = json.trim() === '' ? 'is empty' : 'is not a JSON plan';
   throw new UsageError(`--plan ${name} ${what}: use the output of etcdmark plan --json`);
 }
 
@@ -47,7 +47,7 @@ export function profileOfPlan({ profile }: Plan): string[] {
     profileText(profile);
   } catch (error) {
     throw new UsageError(
-      `--plan names the profile ${profile}: copy it here, or replace it with --profile FILE (${errorMessage(error)})`,
+      `--plan refers to the profile ${profile}, which cannot be read: copy it to that path, or override it with --profile FILE (${errorMessage(error)})`,
     );
   }
   return [profile];

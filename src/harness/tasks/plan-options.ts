@@ -32,7 +32,7 @@ const objects: Kind<GivenObjects> = {
       /^([a-z][a-z0-9./-]*)\s*=([^:]+):([^:]+)(?::(.+))?$/i.exec(value.trim()) ?? [];
     if (name === undefined) {
       throw new UsageError(
-        `${flag}: '${value}' is not a kind with its number and size: write secrets=2600:2.9kB, or secrets=2600:2.9kB:10/min with writes`,
+        `${flag}: '${value}' is not a resource type with a count and size: write secrets=2600:2.9kB, or secrets=2600:2.9kB:10/min to include a write rate`,
       );
     }
     const valueBytes = bytes.parse(valueSize, flag);
@@ -51,7 +51,7 @@ const target: Kind<Size> = {
   parse: (value, flag) => {
     const parts = splitList(value).map((part) => /^(nodes|pods|jobs)\s*=(.+)$/i.exec(part));
     if (parts.includes(null)) {
-      throw new UsageError(`${flag}: '${value}' is not a size: write nodes=5000,pods=150000 or jobs=500`);
+      throw new UsageError(`${flag}: '${value}' is not a cluster size: write nodes=5000,pods=150000 or jobs=500`);
     }
     return Object.fromEntries(parts.map((part) => [part![1]!.toLowerCase(), objectCount.parse(part![2]!, flag)]));
   },
@@ -61,7 +61,7 @@ const version: Kind<string> = {
   placeholder: 'VERSION',
   parse: (value, flag) => {
     const [, found] = /^v?(3\.\d+(\.\d+\S*)?)$/i.exec(value.trim()) ?? [];
-    if (found === undefined) throw new UsageError(`${flag}: '${value}' is not a version of etcd: write 3.5 or 3.6`);
+    if (found === undefined) throw new UsageError(`${flag}: '${value}' is not an etcd version: write 3.5 or 3.6`);
     return found;
   },
 };
@@ -87,57 +87,57 @@ const clusterLabel: typeof label = {
 
 export const PLAN_OPTIONS = {
   ...YOUR_CLUSTER,
-  ...grouped('Instead, a cluster that exists (one of these)', {
+  ...grouped('Existing cluster (choose one source)', {
     apiserver: option(
       '--apiserver',
       text('URL|KUBECONFIG|FILE'),
-      'Read counts, sizes and rates of all objects from the metrics of kube-apiserver, also saved ones; reads no object',
+      'Read object counts, sizes and write rates from live or saved kube-apiserver metrics; no objects are read',
     ),
-    snapshot: option('--snapshot', text('FILE'), 'Read them from a backup of etcd, and show what fills it'),
-    run: option('--run', text('RUN'), 'The load of a stored run; after --find-knee also its highest rate'),
+    snapshot: option('--snapshot', text('FILE'), 'Read objects from an etcd snapshot and show a space breakdown'),
+    run: option('--run', text('RUN'), 'Use the workload of a stored run, and its --find-knee result if any'),
   }),
-  ...grouped('From a running etcd: counts, and a sample of 50 objects of each kind', CONNECTION_OPTIONS),
+  ...grouped('Running etcd (counts all objects, samples 50 per resource type)', CONNECTION_OPTIONS),
   ...PROMETHEUS_OPTIONS,
   // The hours that are set for `diagnose` show no growth.
   sinceS: { ...PROMETHEUS_OPTIONS.sinceS, isUnshared: true },
-  ...grouped('For a described cluster', {
-    churn: option('--churn', rate, 'With --nodes: pods created in this time (default: a pod lives for about a day)'),
-    eventTtl: option('--event-ttl', seconds, 'As for kube-apiserver (default: 1h)'),
+  ...grouped('Assumptions for a new cluster', {
+    churn: option('--churn', rate, 'Pod creation rate, with --nodes (default: each pod lives about a day)'),
+    eventTtl: option('--event-ttl', seconds, 'kube-apiserver’s --event-ttl (default: 1h)'),
   }),
-  context: option('--context', text('NAME'), 'Context of the kubeconfig (default: the current one)'),
+  context: option('--context', text('NAME'), 'kubeconfig context (default: the current context)'),
   object: listOption(
     '--object',
     objects,
-    'One kind of objects: their number, the size of one, and the writes to all; alone, an etcd without Kubernetes',
+    'Object count, size per object and total write rate of a resource type; used alone, plans an etcd without Kubernetes',
   ),
-  label: listOption('--label', clusterLabel, 'The cluster’s name for the report, or a label such as team=ci'),
-  whatIf: option('--what-if', target, 'Also plan for this size of the same cluster'),
-  quota: option('--quota', bytes, 'The current quota, such as 2GiB. The plan says when it fills up'),
+  label: listOption('--label', clusterLabel, 'Cluster name for the report, or a label such as team=ci'),
+  whatIf: option('--what-if', target, 'Plan for the same cluster at this size'),
+  quota: option('--quota', bytes, 'Current quota, such as 2GiB; shows when it fills up'),
   growth: option(
     '--growth',
     growth,
-    `Growth per month, or per year as in 30%/year (default: as in Prometheus, or ${100 * USUAL_HORIZON.growthPerMonth}%)`,
+    `Growth per month, or per year such as 30%/year (default: measured with --prometheus, otherwise ${100 * USUAL_HORIZON.growthPerMonth}%)`,
   ),
-  months: option('--months', wholeNumber(0, 120), 'Order for the end of this many months', `${USUAL_HORIZON.months}`),
+  months: option('--months', wholeNumber(0, 120), 'Planning horizon in months', `${USUAL_HORIZON.months}`),
   etcdVersion: option(
     '--etcd-version',
     version,
-    'Size the memory and the WAL for this version (default: the running one)',
+    'Size memory and WAL for this etcd version (default: the running version)',
   ),
-  members: option('--members', memberCount, 'Members of etcd (default: 3, or as many as there are)'),
+  members: option('--members', memberCount, 'Number of etcd members (default: the current number, or 3)'),
   compactionInterval: option(
     '--compaction-interval',
     seconds,
-    'kube-apiserver’s --etcd-compaction-interval (default: 5m, or as seen without Kubernetes)',
+    'kube-apiserver’s --etcd-compaction-interval (default: measured if possible, otherwise 5m)',
   ),
   provider: option(
     '--provider',
     oneOf([...PROVIDER_NAMES, ...MANAGED_PROVIDERS]),
-    'Choose among its disks and instances. For eks, gke and aks, check the fixed quota instead',
+    'Provider to choose disks and instances from (eks, gke and aks check the managed quota instead)',
   ),
-  disk: option('--disk', text('MODEL,...'), 'Choose among these disks: names, or files from probe --save-model'),
-  strictCommits: toggle('--strict-commits', 'Order for a commit p99 under 25 ms, and not only under 100 ms'),
-  prices: option('--prices', text('FILE'), 'Your own prices of disks, in place of the list prices'),
+  disk: option('--disk', text('MODEL,...'), 'Disks to compare: model names, or files from probe --save-model'),
+  strictCommits: toggle('--strict-commits', 'Size for a backend commit p99 under 25 ms instead of 100 ms'),
+  prices: option('--prices', text('FILE'), 'YAML file with disk prices to use instead of list prices'),
 };
 
 export type PlanArguments = Values<typeof PLAN_OPTIONS>;

@@ -110,12 +110,13 @@ function namedDisks(
   return names?.map((name) => {
     const result = results?.get(name);
     if (result?.kind === 'probe') return modelFromProbe(result, name);
-    if (result !== undefined) throw new UsageError(`--disk takes the result of probe, not of ${result.kind}`);
+    if (result !== undefined)
+      throw new UsageError(`--disk expects a probe result, but got a result of kind ${result.kind}`);
     const candidate = candidateOf(name);
     const own = candidate.confidence === 'measured' ? undefined : providerOf([candidate.name]);
     if (provider !== undefined && own !== undefined && own !== provider) {
       throw new UsageError(
-        `${name} is a disk of ${PROVIDERS[own].title}: remove it from --disk, or remove --provider ${provider}`,
+        `${name} is only available on ${PROVIDERS[own].title}: remove it from --disk, or remove --provider ${provider}`,
       );
     }
     return candidate;
@@ -127,7 +128,7 @@ function oversizedObjects({ object }: PlanArguments): string[] {
     .filter(({ valueBytes }) => valueBytes > DEFAULT_MAX_REQUEST_BYTES)
     .map(
       ({ name }) =>
-        `etcd refuses an object over ${formatBytes(DEFAULT_MAX_REQUEST_BYTES)} unless --max-request-bytes is raised. Check that you wrote the size of one of the ${name}, not of all.`,
+        `etcd rejects objects larger than ${formatBytes(DEFAULT_MAX_REQUEST_BYTES)} unless --max-request-bytes is raised. Check that the size given for ${name} is per object, not the total.`,
     );
 }
 
@@ -147,12 +148,12 @@ function targetOf(cluster: Cluster, whatIf: Size | undefined, stated: StatedClus
   if (whatIf === undefined) return undefined;
   for (const name of ['nodes', 'pods'] as const) {
     if (whatIf[name] !== undefined && cluster[name] === 0) {
-      throw new UsageError(`--what-if: this cluster has no ${name}, so nobody can tell what more ${name} would need`);
+      throw new UsageError(`--what-if: cannot scale ${name}, because this cluster has no ${name}`);
     }
   }
   if (whatIf.jobs !== undefined && !cluster.kinds.some(({ growsWith }) => growsWith === 'jobs')) {
     throw new UsageError(
-      '--what-if: this cluster has no CI jobs: describe those of today, as in --nodes 50 --set jobs=200',
+      '--what-if: this cluster has no CI jobs: describe the current jobs first, such as --nodes 50 --set jobs=200',
     );
   }
   const arePodsAssumed = stated.pods === undefined && (stated.nodes !== undefined || cluster.leftOut === 'operators');

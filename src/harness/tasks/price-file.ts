@@ -18,7 +18,7 @@ const amount = z
 
 const PriceSchema = z
   .strictObject({ perVolume: amount, perGiB: amount, perIops: amount, perMiBPerS: amount })
-  .refine((price) => Object.keys(price).length > 0, 'give perVolume, perGiB, perIops or perMiBPerS');
+  .refine((price) => Object.keys(price).length > 0, 'set perVolume, perGiB, perIops or perMiBPerS');
 
 const PriceFileSchema = z.strictObject({
   currency: z.string().min(1).default('USD'),
@@ -39,7 +39,7 @@ export function readPrices(path: string): PriceList & { readonly warnings: reado
     const disks = Object.entries(parsed.data.disks).map(([name, price]) => [plannedName(name), price] as const);
     const { currency, region, asOf } = parsed.data;
     const empty = Object.entries({ region, asOf }).filter(([, value]) => value === null);
-    const warnings = empty.map(([key]) => `${path}: ${key} has no value, and is ignored.`);
+    const warnings = empty.map(([key]) => `${path}: ${key} has no value and is ignored.`);
     return {
       currency,
       region: region ?? undefined,
@@ -64,8 +64,10 @@ export function unusedPrices({ disks }: PriceList, planned: readonly string[]): 
   const unused = Object.keys(disks).filter((name) => !known.includes(name) && !isUnlisted(name));
   const named = unused.slice(0, MAX_NAMED_PRICES).map((name) => {
     const meant = nearest(name, known);
-    return `The price of ${name} is not used, because no disk has this name: ${meant === undefined ? 'see etcdmark disks' : `write ${meant}`}.`;
+    return meant === undefined
+      ? `Ignoring the price of unknown disk ${name}. See etcdmark disks for valid names.`
+      : `Ignoring the price of unknown disk ${name}. Did you mean ${meant}?`;
   });
   const more = unused.length - named.length;
-  return more === 0 ? named : [...named, `Prices for ${countOf(more, 'more unknown disk')} are not used.`];
+  return more === 0 ? named : [...named, `Ignoring the prices of ${countOf(more, 'more unknown disk')}.`];
 }

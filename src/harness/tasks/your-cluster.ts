@@ -17,22 +17,18 @@ export const isCount = (value: string): boolean => /^\s*[\d.,_' ]+k?\s*$/i.test(
 
 export const YOUR_CLUSTER = grouped('Your cluster', {
   nodes: {
-    ...option('--nodes', objectCount, 'Nodes of the cluster; their steady load adds to that of the profile'),
+    ...option('--nodes', objectCount, 'Number of nodes; adds their steady-state load to the workload'),
     // `fleet` still takes a label selector under this name. `3OO` and `three hundred` are mistakes, and must not be dropped.
     isForOthers: (value: string) => !isCount(value) && !/^(\d[\w.]*|\w+( \w+)+)?$/.test(value),
   },
-  pods: option('--pods', objectCount, `Pods of the cluster (default: ${PODS_PER_NODE} per node)`),
+  pods: option('--pods', objectCount, `Number of pods (default: ${PODS_PER_NODE} per node)`),
   databaseBytes: option(
     '--database-size',
     { ...bytes, parse: (value, flag) => (value === '0' ? 0 : bytes.parse(value, flag)) },
-    'Size of etcd’s database, such as 4GB',
+    'etcd database size, such as 4GB',
   ),
-  profile: listOption('--profile', text('PROFILE'), 'Name or file of a load; see etcdmark profiles'),
-  set: listOption(
-    '--set',
-    pairs('jobs=500'),
-    'A parameter of the profile, such as jobs=500; see etcdmark profiles show',
-  ),
+  profile: listOption('--profile', text('PROFILE'), 'Workload profile name or file; see etcdmark profiles'),
+  set: listOption('--set', pairs('jobs=500'), 'Set a profile parameter, such as jobs=500; see etcdmark profiles show'),
   peerRttMs: PEER_OPTIONS.peerRttMs,
 });
 
@@ -97,7 +93,7 @@ function parametersFor(names: readonly string[], { set }: ClusterArguments, cont
   const known = names.flatMap(parameterNames);
   const others = set.flatMap(([name]) => (known.includes(name) || !isPreset(name, context) ? [] : name));
   if (others.length > 0)
-    progress.note(`--set ${others.join(', ')} is left out: ${names.join(', ')} has no such parameter.`);
+    progress.note(`Ignoring --set ${others.join(', ')}: ${names.join(', ')} has no such parameter.`);
   return Object.fromEntries(set.filter(([name]) => !others.includes(name)));
 }
 

@@ -8,43 +8,44 @@ const upTo = ({ savesBytes }: Remedy): string => `up to ${formatBytes(savesBytes
 
 /** Source: Argo's manual, "Running at Massive Scale" and "Environment Variables". */
 const ARGO_WRITES =
-  ' Raise DEFAULT_REQUEUE_TIME of its controller, or set ALWAYS_OFFLOAD_NODE_STATUS if Argo has a database.';
+  ' Increase DEFAULT_REQUEUE_TIME in the Argo controller, or set ALWAYS_OFFLOAD_NODE_STATUS if Argo has a database.';
 
-/** The context is the writer of the kind. */
+const MIN_INTERVAL_ADVICE = 'Keep it at 1 min or more, so that slow list requests can finish.';
+
+/** The context is the client that writes the resource type, if known. */
 const REMEDIES: Wording<Remedy, string, string | undefined> = {
   defragment: (remedy) =>
-    `A defragmentation gives back ${about(remedy)}, until new history needs them again: etcdmark runbook defragment`,
+    `Defragment to reclaim ${about(remedy)} until new history reuses the space: etcdmark runbook defragment`,
   compact: (remedy) =>
-    `Nothing has compacted the history. A compaction frees ${upTo(remedy)}, if no client reads old revisions.`,
+    `Compact the history to free ${upTo(remedy)}. It has never been compacted, so first check that no client reads old revisions.`,
   'compact-sooner': (remedy) =>
-    `${remedy.needed ? `kube-apiserver --etcd-compaction-interval=${remedy.needed}s` : 'Half the --etcd-compaction-interval of kube-apiserver'} frees ${about(remedy)}. Keep at least a minute, for slow lists.`,
-  'fewer-writes': (remedy, writer = 'their writer') =>
-    `If ${writer} rewrites the ${remedy.kind} half as often, that frees ${about(remedy)}.${remedy.kind === 'workflows.argoproj.io' ? ARGO_WRITES : ''}`,
+    remedy.needed
+      ? `Set --etcd-compaction-interval=${remedy.needed}s on kube-apiserver to free ${about(remedy)}. ${MIN_INTERVAL_ADVICE}`
+      : `Halve --etcd-compaction-interval on kube-apiserver to free ${about(remedy)}. ${MIN_INTERVAL_ADVICE}`,
+  'fewer-writes': (remedy, writer) =>
+    `Halve the update rate of ${remedy.kind}${writer === undefined ? '' : ` (written by ${writer})`} to free ${about(remedy)}.${remedy.kind === 'workflows.argoproj.io' ? ARGO_WRITES : ''}`,
   'move-events': (remedy) =>
-    `A shorter --event-ttl of kube-apiserver, or a second etcd for events (--etcd-servers-overrides), frees ${upTo(remedy)}.`,
+    `Lower --event-ttl on kube-apiserver, or move events to a separate etcd (--etcd-servers-overrides), to free ${upTo(remedy)}.`,
   'prune-tekton': (remedy) =>
-    `Deleting finished ${remedy.kind} frees ${upTo(remedy)}: archive them, and set ttlSecondsAfterFinished in Tekton’s event-based pruner. With Tekton’s operator, first turn off its daily pruner.`,
+    `Delete finished ${remedy.kind} to free ${upTo(remedy)}: archive them, and set ttlSecondsAfterFinished in Tekton’s event-based pruner. If you use the Tekton operator, disable its daily pruner first.`,
   'prune-argo': (remedy) =>
-    `Deleting finished ${remedy.kind} frees ${upTo(remedy)}: archive them, and set their ttlStrategy and podGC.`,
-  'prune-jobs': (remedy) => `Deleting finished jobs frees ${upTo(remedy)}: set their ttlSecondsAfterFinished.`,
+    `Delete finished ${remedy.kind} to free ${upTo(remedy)}: archive them, and set ttlStrategy and podGC.`,
+  'prune-jobs': (remedy) => `Delete finished Jobs to free ${upTo(remedy)}: set ttlSecondsAfterFinished.`,
   'fewer-replicasets': (remedy) =>
-    `A lower revisionHistoryLimit of the Deployments frees ${upTo(remedy)} of replicasets, and allows fewer rollbacks.`,
+    `Lower revisionHistoryLimit on Deployments to free ${upTo(remedy)} of ReplicaSets. This leaves fewer revisions to roll back to.`,
   'fewer-releases': (remedy) =>
-    `A shorter history of Helm’s releases frees ${upTo(remedy)} of secrets, and allows fewer rollbacks.`,
-  'fewer-objects': (remedy) => `Fewer or smaller objects of the kind ${remedy.kind} free ${upTo(remedy)}.`,
+    `Keep fewer Helm release revisions to free ${upTo(remedy)} of Secrets. This leaves fewer revisions to roll back to.`,
+  'fewer-objects': (remedy) => `Reduce the number or size of ${remedy.kind} to free ${upTo(remedy)}.`,
   'free-unexplained': (remedy) =>
-    `A compaction and a defragmentation free ${upTo(remedy)}, if what the objects do not explain is history or free pages.`,
+    `Compact and defragment to free ${upTo(remedy)}, if the unaccounted space is history or free pages.`,
   'shorter-event-ttl': (remedy) => {
-    const now =
-      remedy.measured === undefined
-        ? 'if events are kept longer'
-        : `if events are kept for ${formatSeconds(remedy.measured)}`;
-    return `kube-apiserver --event-ttl=${remedy.needed! / 60}m frees ${about(remedy)}, ${now} today. OpenShift calls it eventTTLMinutes.`;
+    const currentTtl = remedy.measured === undefined ? 'longer' : formatSeconds(remedy.measured);
+    return `Set --event-ttl=${remedy.needed! / 60}m on kube-apiserver (eventTTLMinutes on OpenShift) to free ${about(remedy)}, assuming the current TTL is ${currentTtl}.`;
   },
   'fewer-images': (remedy) =>
-    `Fewer images in the status of each node free ${about(remedy)}: set nodeStatusMaxImages: 10 in the kubelets.`,
+    `Set nodeStatusMaxImages: 10 in the kubelet configuration to free ${about(remedy)} of node status.`,
   'smaller-objects': (remedy) =>
-    `Trimming the ${remedy.kind} by a quarter frees ${about(remedy)}: look for long annotations, and for data that belongs elsewhere.`,
+    `Reduce the size of ${remedy.kind} by 25% to free ${about(remedy)}: look for large annotations and for data that belongs elsewhere.`,
 };
 
 export function remedyText(remedy: Remedy, writer: string | undefined): string {

@@ -21,37 +21,40 @@ import {
 import { SUMMARIES } from '../summaries.ts';
 
 const OTHER_FORMATS = new Map([
-  ['.json', 'JSON, use --json > FILE'],
-  ['.md', 'Markdown, use --format markdown --output FILE'],
-  ['.pdf', 'a PDF, name it plan.html, open it in a browser and print it'],
+  ['.json', 'For JSON, use --json > FILE'],
+  ['.md', 'For Markdown, use --format markdown --output FILE'],
+  ['.pdf', 'For a PDF, save it as plan.html and print it from a browser'],
 ]);
 
 export const planCommand = defineCommand({
   name: 'plan',
   summary: SUMMARIES.plan,
   examples: [
-    ['plan --nodes 500 --provider aws', 'For a new cluster: the volume, the instance and the cost'],
-    ['plan --nodes 300 --growth 30%/year --label prod-eu --report plan.html', 'A page to send to a manager'],
-    ['plan --apiserver ~/.kube/config --provider eks', 'For a managed cluster: when its quota fills up'],
-    ['plan --apiserver ~/.kube/config', 'For your cluster, from the metrics of its kube-apiserver'],
-    ['plan --nodes 500 --pods 20000 --what-if nodes=5000,pods=150000', 'The same cluster after it has grown'],
-    ['plan --snapshot backup.db --details', 'What fills your etcd, and who writes it'],
-    ['plan --set system=tekton --set jobs=300', 'How many pipelines at a time fit the quota'],
-    ['plan --nodes 100 --object secrets=40000:5kB:10/min --disk gp3,disk.json', 'With known objects, for two disks'],
-    ['plan --prometheus http://prometheus:9090', 'With the growth and the peaks of the last 30 days'],
-    ['plan --profile ci-200-jobs --disk gp3,io2 --report plan.html', 'Which disk, at what price, as a page'],
+    ['plan --nodes 500 --provider aws', 'Size the volume and instance for a new cluster, with costs'],
+    ['plan --nodes 300 --growth 30%/year --label prod-eu --report plan.html', 'Write an HTML report to share'],
+    ['plan --apiserver ~/.kube/config --provider eks', 'Forecast when a managed cluster fills its quota'],
+    ['plan --apiserver ~/.kube/config', 'Plan from kube-apiserver metrics'],
+    ['plan --nodes 500 --pods 20000 --what-if nodes=5000,pods=150000', 'Plan for the same cluster at a larger size'],
+    ['plan --snapshot backup.db --details', 'Show database usage by resource type, namespace and writer'],
+    ['plan --set system=tekton --set jobs=300', 'Estimate how many concurrent pipelines the quota supports'],
+    [
+      'plan --nodes 100 --object secrets=40000:5kB:10/min --disk gp3,disk.json',
+      'Add known objects and compare two disks',
+    ],
+    ['plan --prometheus http://prometheus:9090', 'Use growth and peak rates from the last 30 days'],
+    ['plan --profile ci-200-jobs --disk gp3,io2 --report plan.html', 'Compare disks and prices for a workload'],
   ],
   options: {
     ...PLAN_OPTIONS,
     format: option(
       '--format',
       oneOf(['markdown', ...SETTING_FORMATS]),
-      'The plan for a ticket, or only the settings of etcd, ready to paste',
+      'Print the plan as Markdown, or only the etcd settings as a snippet',
     ),
     details: DETAILS_OPTION,
     report: OWN_REPORT_OPTION,
     ...OWN_CI_OPTIONS,
-    output: outputFile('--output', 'With --format markdown: write it to this new file. Otherwise as --report'),
+    output: outputFile('--output', 'Write --format markdown output to this new file; otherwise the same as --report'),
   },
   common: ['--provider', '--disk', '--apiserver', '--details', '--report', '--format'],
   run: async (args, context) => {
@@ -59,7 +62,7 @@ export const planCommand = defineCommand({
     const plan = await planTask(args, context);
     for (const page of args.format === 'markdown' ? [args.report] : [args.output, args.report]) {
       const other = OTHER_FORMATS.get(extname(page ?? '').toLowerCase());
-      if (other !== undefined) context.stderr.write(`etcdmark: ${page} gets an HTML page. For ${other}\n`);
+      if (other !== undefined) context.stderr.write(`etcdmark: ${page} will contain HTML. ${other}\n`);
     }
     if (args.format === 'markdown') {
       await printOrSave(plan, { ...args, format: args.format }, context);

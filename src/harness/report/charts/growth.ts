@@ -27,11 +27,11 @@ export function growthChart(plan: Plan): Chart {
   const sizes = target === undefined ? [plan] : [plan, target];
   const points = sizes.map(({ nodes, databaseBytes }) => ({ at: nodes, size: databaseBytes.value / GIB }));
   return withMarks(limits, most, {
-    title: 'Database by size of the cluster',
-    caption: `Size of the database by number of nodes, with pods in proportion. The shaded area is the range of the estimate.${limits.length === 0 ? '' : ' A letter marks where a disk becomes too slow.'}`,
+    title: 'Database size by node count',
+    caption: `Pods scale in proportion to nodes. The shaded area is the range of the estimate.${limits.length === 0 ? '' : ' Each letter marks the node count at which a disk becomes too slow.'}`,
     legend: [
-      { label: 'database', mark: 'line', colour: 'accent' },
-      { label: target === undefined ? 'this cluster' : 'now, and as planned', mark: 'dot', colour: 'accent' },
+      { label: 'database size', mark: 'line', colour: 'accent' },
+      { label: target === undefined ? 'this cluster' : 'current and planned size', mark: 'dot', colour: 'accent' },
       limitEntry(`${formatBytes(quotaBytes)} quota`),
     ],
     description: `${formatBytes(one.databaseBytes.value)} with ${countOf(one.nodes, 'node')}.`,
@@ -41,7 +41,7 @@ export function growthChart(plan: Plan): Chart {
       return layers(curve, { quotaBytes, points, axis });
     },
     table: {
-      columns: ['Nodes', 'Pods', 'Database', 'At least', 'At most'],
+      columns: ['Nodes', 'Pods', 'Database size', 'Low estimate', 'High estimate'],
       rows: curve.map((point) => [formatCount(point.nodes), formatCount(point.pods), ...sizeCells(point)]),
     },
   });
@@ -54,7 +54,7 @@ const CURRENT_DASH = [2, 3];
 export function alertText(sizing: Sizing): string {
   const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
   return alertBytesOf(sizing) < quotaFullShare.value * sizing.quotaBytes
-    ? `${formatShare(quotaFullShare.value)} of the ${formatBytes(quotaMax.value)} that etcd recommends at most`
+    ? `${formatShare(quotaFullShare.value)} of etcd’s ${formatBytes(quotaMax.value)} recommended maximum`
     : `${formatShare(quotaFullShare.value)} of the ${formatBytes(sizing.quotaBytes)} quota`;
 }
 
@@ -107,10 +107,10 @@ export function monthsChart(plan: Plan): Chart {
     labelExpr: `${JSON.stringify(byMonth.map(({ month }) => formatMonth(month)))}[datum.value]`,
   });
   return withMarks(dateMarks(plan), horizon.months, {
-    title: 'Database by month',
-    caption: 'The shaded area is the range of the estimate. At its quota, etcd refuses writes.',
+    title: 'Database size by month',
+    caption: 'The shaded area is the range of the estimate. etcd rejects writes once the quota is full.',
     legend: [
-      { label: 'database', mark: 'line', colour: 'accent' },
+      { label: 'database size', mark: 'line', colour: 'accent' },
       { label: `alert at ${alertText(sizing)}`, mark: 'line', colour: 'second', dash: ALERT_DASH },
       limitEntry(`${formatBytes(quotaBytes)} quota`),
       ...(currentBytes
@@ -134,7 +134,7 @@ export function monthsChart(plan: Plan): Chart {
         axis: axisWith(width === 'wide' ? 8 : 3),
       }),
     table: {
-      columns: ['Month', 'Database', 'At least', 'At most'],
+      columns: ['Month', 'Database size', 'Low estimate', 'High estimate'],
       rows: curve.map((point) => [formatMonth(point.month), ...sizeCells(point)]),
     },
   });

@@ -5,7 +5,7 @@ import { DOTTED, horizontalLine, latencyLines, layer, limitEntry, linesLegend, l
 import { type Chart, COLOUR } from './draw.ts';
 
 const { walFsyncHealthyP99, slowApply } = DEFAULT_THRESHOLDS;
-const LABELS = ['WAL fsync p99 in a burst', 'slowest commit of a compaction'] as const;
+const LABELS = ['WAL fsync p99 (burst)', 'Max commit (compaction)'] as const;
 const COMMIT_DASH = [7, 4];
 
 /** What etcd would feel on a volume, by its IOPS. `marks` names some of those. */
@@ -18,13 +18,13 @@ export function iopsChart(
   );
   const [budgetMs, commitMs] = [walFsyncHealthyP99.value, slowApply.value];
   return {
-    title: 'Latency by IOPS',
+    title: 'WAL fsync and backend commit latency by IOPS',
     caption:
-      'Computed, with IOPS from left to right. Commits miss their limit only if 1% of those in five minutes are that slow.',
+      'Modeled latency by provisioned IOPS. The commit limit applies to the p99 over five minutes, so a few slower commits are acceptable.',
     legend: [
       ...linesLegend(LABELS),
-      limitEntry(`WAL limit of ${formatMs(budgetMs)}`),
-      { ...limitEntry(`commit limit of ${formatMs(commitMs)}`), dash: COMMIT_DASH },
+      limitEntry(`WAL fsync limit (${formatMs(budgetMs)})`),
+      { ...limitEntry(`commit limit (${formatMs(commitMs)})`), dash: COMMIT_DASH },
     ],
     description: `Marked: ${marks.map(({ name, iops }) => `${name} at ${formatCount(iops)} IOPS`).join(', ')}.`,
     height: 220,

@@ -19,14 +19,14 @@ export function contentsFacts(contents: Contents): Fact[] {
 
 function splitText({ liveBytes, historyBytes, freeBytes, watchedS, isHistoryUnknown }: Contents): string {
   const history = isHistoryUnknown ? 'an unknown amount' : formatBytes(historyBytes);
-  const split = `${formatBytes(liveBytes)} of objects, ${history} of history, ${formatBytes(freeBytes)} of free pages`;
+  const split = `${formatBytes(liveBytes)} of live data, ${history} of history, ${formatBytes(freeBytes)} of free pages`;
   return watchedS === undefined ? split : `about ${split}`;
 }
 
 function largestText(kind: Contents['kinds'][number]): string {
   const { name, liveBytes, historyBytes, writer } = kind;
   const namespace = mainNamespace(kind);
-  const where = namespace && `mostly in the namespace ${namespace}`;
+  const where = namespace && `mostly in namespace ${namespace}`;
   return joined([name, formatBytes(liveBytes + historyBytes), where, writer && `written by ${writer}`], ', ');
 }
 
@@ -38,10 +38,10 @@ export function contentsInFull(contents: Contents): Blocks {
   const { fileBytes, liveBytes, historyBytes, freeBytes, encrypted, watchedS, kinds, namespaces, remedies } = contents;
   const restBytes = Math.max(0, fileBytes - liveBytes - historyBytes - freeBytes);
   const rest = contents.isHistoryUnknown
-    ? 'history, unused space within pages, or what the sample missed'
+    ? 'history, unused space within pages, or objects that the sample missed'
     : watchedS === undefined
       ? 'unused space within pages'
-      : 'unused space within pages, or what the sample missed';
+      : 'unused space within pages, or objects that the sample missed';
   // A sample that has no writes of a resource type says nothing about its history.
   const historyText = (bytes: number): string =>
     contents.isHistoryUnknown || (watchedS !== undefined && bytes === 0) ? 'unknown' : formatBytes(bytes);
@@ -51,20 +51,20 @@ export function contentsInFull(contents: Contents): Blocks {
     formatBytes(use.liveBytes),
     historyText(use.historyBytes),
   ];
-  const columns = ['Count', 'Objects use', 'History uses'];
+  const columns = ['Count', 'Live data', 'History'];
   return section(
-    'What fills the database',
+    'Database contents',
     paragraph(
       joined(
         [
-          `The file of ${formatBytes(fileBytes)} has ${splitText(contents)}. The other ${formatBytes(restBytes)} are ${rest}.`,
-          encrypted > 0 && `Encrypted, and so only counted: ${countOf(encrypted, 'object')}.`,
+          `The ${formatBytes(fileBytes)} database file contains ${splitText(contents)}. The remaining ${formatBytes(restBytes)} is ${rest}.`,
+          encrypted > 0 && `${countOf(encrypted, 'encrypted object')} could be counted but not inspected.`,
         ],
         ' ',
       ),
     ),
     table({
-      columns: ['Kind', ...columns, 'Mostly in', 'Writer'],
+      columns: ['Resource type', ...columns, 'Main namespace', 'Written by'],
       rows: kinds.slice(0, MOST_ROWS).map((kind) => [...cells(kind), mainNamespace(kind) ?? '–', kind.writer ?? '–']),
     }),
     table({ columns: ['Namespace', ...columns], rows: namespaces.slice(0, MOST_ROWS).map(cells) }),
@@ -72,10 +72,10 @@ export function contentsInFull(contents: Contents): Blocks {
     note(
       watchedS === undefined
         ? ''
-        : 'These are estimates from a sample, and namespaces count only the largest kinds. A backup tells it exactly: use --snapshot.',
+        : 'These figures are estimated from a sample, and the namespace totals include only the largest resource types. For exact figures, use --snapshot.',
     ),
     remedies.length > 0 && [
-      paragraph('What frees space, the most first. The file itself shrinks only with a defragmentation.'),
+      paragraph('How to free space (largest saving first). The file shrinks only after defragmentation.'),
       list(
         remedies.map((remedy) => remedyText(remedy, kinds.find(({ name }) => name === remedy.kind)?.writer)),
         'steps',
@@ -85,9 +85,9 @@ export function contentsInFull(contents: Contents): Blocks {
 }
 
 function rewrittenTable({ rewritten, watchedS }: Contents): DataTable {
-  const writes = watchedS === undefined ? 'Versions' : `Writes in ${formatSeconds(roughly(watchedS))}`;
+  const writes = watchedS === undefined ? 'Revisions' : `Writes in ${formatSeconds(roughly(watchedS))}`;
   return {
-    columns: ['Rewritten most', writes, 'Size', 'Writer'],
+    columns: ['Most updated objects', writes, 'Size', 'Written by'],
     words: true,
     rows: rewritten
       .slice(0, MOST_ROWS)

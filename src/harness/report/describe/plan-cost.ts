@@ -39,5 +39,5 @@ export function pricesText(plan: Plan): string | undefined {
   const { prices, members } = plan;
   if (plannedSize(plan).disks.every(({ pricePerMonth }) => pricePerMonth === null)) return undefined;
   const list = joined([prices.region, prices.asOf], ', ');
-  return `Prices are per month for ${countOf(members, 'member')}${list && ` (${list})`}, without backups and cross-zone traffic.`;
+  return `Prices are per month for ${countOf(members, 'member')}${list && ` (${list})`}, excluding backups and cross-zone traffic.`;
 }

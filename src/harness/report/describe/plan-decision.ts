@@ -71,8 +71,8 @@ function recommendationText(plan: Plan, chosen: Offer): string {
   }
   if (tiedWith.length > 0) {
     return isProbablySlow(chosen)
-      ? `Probe ${names} first: they are tied, and probably too slow for etcd.`
-      : `Probe ${names} first: they are tied, and may be sufficient ${horizonText(plan)}.`;
+      ? `Probe ${names} first: they rank equally and are probably too slow for etcd.`
+      : `Probe ${names} first: they rank equally and may be sufficient ${horizonText(plan)}.`;
   }
   return isProbablySlow(chosen)
     ? `Probe ${names} first: it is probably too slow for etcd.`

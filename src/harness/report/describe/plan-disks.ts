@@ -95,10 +95,7 @@ export function diskFact(plan: Plan): Fact {
   const hasAlternative = mayCarry(disk) || chosenIn(plan) !== undefined;
   const latency = `${title}, fsync p99 ${formatMs(syncP99Ms)} (${ORIGINS[confidence]})`;
   const problem = reason === 'assumed' || reason === 'p99' ? `${title}: ${text}` : `${latency}: ${text}`;
-  return [
-    'Disk',
-    isFine ? latency : `${problem}.${hasAlternative ? '' : ' To compare other disks, plan without --disk.'}`,
-  ];
+  return ['Disk', isFine ? latency : `${problem}.${hasAlternative ? '' : ' To compare other disks, omit --disk.'}`];
 }
 
 /** Explains why disks that run the same workload need different IOPS. */
@@ -140,8 +137,8 @@ export function otherDisks(plan: Plan): Blocks {
     table(disksTable(shown, plan)),
     list(shown.map(reason)),
     rest.length > 0 && [
-      inShort(paragraph('Other disks; name yours with --disk:'), list(groups)),
-      folded(`${countOf(rest.length, 'other disk')}; name yours with --disk`, [
+      inShort(paragraph('Other disks (select with --disk):'), list(groups)),
+      folded(`${countOf(rest.length, 'other disk')} (select with --disk)`, [
         table(disksTable(rest, plan)),
         list(rest.map(reason)),
       ]),
@@ -167,8 +164,12 @@ function whenItPays(other: Offer, chosen: Offer, plan: Plan): string | undefined
   const more = (other.pricePerMonth ?? NaN) - (chosen.pricePerMonth ?? NaN);
   if (!(more > 0) || !other.meetsOrder || other.verdict === 'fail') return undefined;
   const [mine, theirs] = [chosen.durabilityPercent ?? 100, other.durabilityPercent ?? 0];
-  const faster = other.syncP99Ms < chosen.syncP99Ms && `if your ${chosen.name} volume fails the probe`;
-  const safer = theirs > mine && `if each volume must have a durability of ${theirs}% a year instead of ${mine}%`;
-  const gains = joined([faster, safer], ', or ');
-  return `It costs ${money(more, plan)} more per month, ${gains === '' ? 'for no known gain' : `which pays only ${gains}`}.`;
+  const isFaster = other.syncP99Ms < chosen.syncP99Ms;
+  const isMoreDurable = theirs > mine;
+  const sentences = [
+    `${other.name} costs ${money(more, plan)} more per month than ${chosen.name}${isFaster || isMoreDurable ? '' : ', with no known benefit'}.`,
+    isFaster && `Consider it if your ${chosen.name} volume fails the probe.`,
+    isMoreDurable && `It offers ${theirs}% annual durability instead of ${mine}%.`,
+  ];
+  return joined(sentences, ' ');
 }

@@ -69,7 +69,7 @@ export function clusterLine(plan: Plan): string {
   const later = counts.length > 0 && `to ${AND.format(counts.map((count) => formatCount(count.later)))}`;
   const size = joined(
     [
-      countsText(counts, 'planned') || (plan.profile === undefined && 'A workload'),
+      countsText(counts, 'planned') || (plan.profile === undefined && 'Workload'),
       resized.length > 0 && `(${countsText(resized, 'today')} today)`,
       growthFactor(plan) > 1 ? joined(['growing', later, `at ${growthText(plan)}`], ' ') : 'without growth',
     ],
@@ -90,7 +90,7 @@ export function databaseFact(plan: Plan): Fact {
   const isComplete = order.sizing.isMeasured || plan.leftOut === undefined;
   const scope =
     plan.leftOut === 'all-but-load'
-      ? 'only the objects of this workload'
+      ? 'this workload’s objects only'
       : `${plan.jobs?.pipeline ? 'other operators' : 'custom resources'} not included`;
   const sizes = [
     `${formatBytes(plan.databaseBytes.value)} now`,

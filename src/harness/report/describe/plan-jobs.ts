@@ -3,7 +3,7 @@ import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
 import { formatBytes, formatCount, formatSeconds, formatShare } from '../../results/run/index.ts';
-import { type Blocks, type Fact, facts, paragraph, section } from '../blocks.ts';
+import { type Blocks, type Fact, paragraph, section } from '../blocks.ts';
 import { joined } from './parts.ts';
 import { growthFactor } from './plan-growth.ts';
 
@@ -32,17 +32,13 @@ export function jobsFact(plan: Plan): Fact {
   const { quotaBytes, jobs, leastJobs, prunedJobs = jobs } = fit;
   const growth = jobsGrowth(plan);
   const grown = (count: number): string => jobsText(Math.floor(growth * count));
-  const caveats = joined(
-    [
-      durationS !== undefined && `assuming ${formatSeconds(durationS)} per job`,
-      leastJobs !== undefined && `only ${grown(leastJobs)} jobs in the worst case`,
-    ],
-    '; ',
-  );
+  const assumption = durationS === undefined ? '' : ` (assuming ${formatSeconds(durationS)} per job)`;
   const sentences = [
-    `The ${formatBytes(quotaBytes)} quota supports about ${grown(jobs)} concurrent jobs${caveats && ` (${caveats})`}${growth > 1 ? `, or ${jobsText(jobs)} today plus growth` : ''}.`,
+    `The ${formatBytes(quotaBytes)} quota supports about ${grown(jobs)} concurrent jobs${assumption}.`,
+    growth > 1 && `To leave room for growth, run at most ${jobsText(jobs)} today.`,
+    leastJobs !== undefined && `In the worst case, the quota supports only ${grown(leastJobs)}.`,
     pruning &&
-      `If finished runs are deleted after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)}, it supports ${grown(prunedJobs)}.`,
+      `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} raises the estimate to ${grown(prunedJobs)}.`,
   ];
   return ['Jobs', joined(sentences, ' ')];
 }
@@ -52,11 +48,10 @@ export function jobsInFull(plan: Plan): Blocks {
   if (jobsFit === undefined || fitOf(plan) === undefined) return undefined;
   const { pruning } = jobsFit;
   const sentences = [
-    `With that many jobs, the database can reach the alert threshold at ${formatShare(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota.`,
-    pruning &&
-      `Deleting finished runs after ${formatSeconds(pruning.prunedS)} instead of ${formatSeconds(pruning.keptS)} saves ${formatBytes(pruning.savesBytes)} today.`,
+    `At these job counts, the database can reach the alert threshold (${formatShare(DEFAULT_THRESHOLDS.quotaFullShare.value)} of the quota).`,
+    pruning && `Deleting finished runs sooner would free ${formatBytes(pruning.savesBytes)} today.`,
     jobs?.pipeline &&
-      'Check keep-finished: Tekton’s operator prunes once a day, which is 24h. Plain Tekton and Argo delete no run unless they are set up to, and the runs then fill any quota.',
+      'Check that keep-finished matches your setup. The Tekton operator prunes once a day (keep-finished=24h). Plain Tekton and Argo keep finished runs by default, which eventually fills any quota.',
   ];
-  return section('Concurrent jobs', facts([jobsFact(plan)]), paragraph(joined(sentences, ' ')));
+  return section('Concurrent jobs', paragraph(jobsFact(plan)[1] ?? ''), paragraph(joined(sentences, ' ')));
 }

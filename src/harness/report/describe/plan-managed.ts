@@ -14,7 +14,7 @@ function usedShare(plan: Plan): string {
 
 function fullDate({ forecast, horizon, growthPerMonth }: Plan): string {
   const day = forecast?.full.value;
-  if (!day) return growthPerMonth === 0 ? 'Not without growth' : 'After 20+ years';
+  if (!day) return growthPerMonth === 0 ? 'Never (no growth)' : 'In 20+ years';
   return day === horizon.from ? 'Now' : formatMonth(day);
 }
 
@@ -27,7 +27,7 @@ export function managedDecision(
   const quota = `${formatBytes(sizing.quotaBytes)} quota`;
   const sufficient = joined(
     [
-      `The ${quota} of ${title} is sufficient ${horizonText(plan)}${sizing.isMeasured ? '' : ' (estimated, not measured)'}.`,
+      `The ${formatBytes(sizing.quotaBytes)} ${title} quota is sufficient ${horizonText(plan)}${sizing.isMeasured ? '' : ' (estimated, not measured)'}.`,
       assumedSize && `The size of ${assumedSize.kind} is assumed.`,
     ],
     ' ',

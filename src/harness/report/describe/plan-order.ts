@@ -20,8 +20,8 @@ import {
   type Figure,
   folded,
   line,
+  list,
   note,
-  paragraph,
   paste,
   section,
   table,
@@ -39,8 +39,8 @@ function useTable(plan: Plan): DataTable {
       'Per member',
       'Recommended',
       'Without growth',
-      plan.target ? 'Average use' : 'Average use today',
-      'etcd’s guide',
+      plan.target ? 'Average usage' : 'Current average',
+      'etcd hardware guide',
     ],
     rows: [
       ['Volume size', formatBytes(one.diskSizeBytes), forToday('sizeBytes'), formatBytes(one.databaseBytes.value), '–'],
@@ -65,23 +65,29 @@ export function requirementsSection(plan: Plan): Blocks {
     'Requirements per member',
     facts([
       ['Host', hostText(plan)],
-      ['Instances', OR.format(machine?.types ?? [])],
+      ['Instance types', OR.format(machine?.types ?? [])],
       [
-        'Wear',
+        'Drive wear',
         ifKnown(
           writtenBytesPerYear,
           (bytes) =>
-            `At least ${terabytes(bytes)} written per year at the average rate. A probe counts more, because it has a burst every minute.`,
+            `At least ${terabytes(bytes)} written per year at the average write rate. A probe reports more, because it runs a burst every minute.`,
         ),
       ],
     ]),
-    paragraph(
-      `The recommendation covers ${countOf(plan.horizon.months, 'month')} of growth, bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full lists, compaction, defragmentation and a snapshot to a new member. It assumes a dedicated volume.`,
-    ),
-    paragraph(volumeReasons(plan)),
-    folded('Compared with average use and etcd’s hardware guide', [
+    list([
+      {
+        title: 'Workload:',
+        text: `Sized for ${countOf(plan.horizon.months, 'month')} of growth, bursts of ${formatCount(order.burstWritesPerS)} writes/s (${formatRate(writesPerS.value)} on average), full list requests, compaction, defragmentation and a snapshot transfer to a new member. Assumes a dedicated volume.`,
+      },
+      ...volumeReasons(plan),
+    ]),
+
+    folded('Comparison with average usage and the etcd hardware guide', [
       table(useTable(plan)),
-      note(`The guide's figures are a whole ${guide.machine}, its example for ${countOf(guide.nodes, 'node')}.`),
+      note(
+        `The hardware guide’s figures are for an entire ${guide.machine} instance, its example for ${countOf(guide.nodes, 'node')}.`,
+      ),
     ]),
   );
 }
@@ -94,9 +100,9 @@ function terabytes(bytes: number): string {
 function memoryText(plan: Plan): string {
   const { order, machineMemoryBytes } = plannedSize(plan);
   const { newerMemoryBytes = machineMemoryBytes } = order;
-  const use =
-    newerMemoryBytes === machineMemoryBytes ? 'etcd alone' : `etcd 3.5 (${formatBytes(newerMemoryBytes)} from 3.6 on)`;
-  return `${formatBytes(machineMemoryBytes)} of memory for ${use}`;
+  return newerMemoryBytes === machineMemoryBytes
+    ? `${formatBytes(machineMemoryBytes)} of memory dedicated to etcd`
+    : `${formatBytes(machineMemoryBytes)} of memory for etcd 3.5 (${formatBytes(newerMemoryBytes)} for 3.6 or later)`;
 }
 
 /** What any host must provide, whichever type it is. */
@@ -105,7 +111,7 @@ function hostText(plan: Plan): string {
   const { enduranceBytes } = order.machine ?? {};
   const disk =
     enduranceBytes === undefined
-      ? `a sustained ${speedText(plan, order.sustained ?? order)} to its disk`
+      ? `sustained disk performance of ${speedText(plan, order.sustained ?? order)}`
       : `a drive with power-loss protection, rated for ${terabytes(enduranceBytes)}W over ${DRIVE_YEARS} years`;
   return `${order.cpus} vCPUs, ${memoryText(plan)}, and ${disk}`;
 }

@@ -12,9 +12,9 @@ import { joined, roughly } from './parts.ts';
 import { growthFactor, hasOwnNodes } from './plan-growth.ts';
 
 const TRIED: Wording<TriedLimit, string> = {
-  nodes: ({ needed }) => countOf(needed, 'node'),
-  databaseBytes: ({ needed }) => `a database of ${formatBytes(needed)}`,
-  writesPerS: ({ needed }) => `${formatCount(needed)} writes/s`,
+  nodes: ({ needed }) => `Estimates above ${countOf(needed, 'node')} are extrapolated.`,
+  databaseBytes: ({ needed }) => `Estimates above a database size of ${formatBytes(needed)} are extrapolated.`,
+  writesPerS: ({ needed }) => `Estimates above ${formatCount(needed)} writes/s are extrapolated.`,
 };
 
 /** Undefined if the cluster stays within what was tried until the plan ends. */
@@ -22,7 +22,7 @@ export function untriedText(plan: Plan): string | undefined {
   const { nodes, databaseBytes, writesPerS } = plannedSize(plan);
   const today = { nodes, databaseBytes: databaseBytes.value, writesPerS: writesPerS.value };
   const limit = untried(today, growthFactor(plan));
-  return limit && `The plan is extrapolated beyond ${worded(TRIED, limit, undefined)}.`;
+  return limit && worded(TRIED, limit, undefined);
 }
 
 /** What to do about a limit of Kubernetes or etcd. Undefined if the cluster is known to stay within them. */
@@ -34,13 +34,13 @@ export function beyondText(plan: Plan): string | undefined {
       return `Test the new volume first: the run sustained ${headroomText(headroom)}, which does not cover this plan.`;
     return (
       restsOnSizes &&
-      `Measure the database first: the real size of ${assumedSize?.kind ?? 'your objects'} decides whether it fits the ${formatBytes(sizing.quotaBytes)} quota.`
+      `Measure the database first: whether it fits the ${formatBytes(sizing.quotaBytes)} quota depends on the actual size of ${assumedSize?.kind ?? 'your objects'}.`
     );
   }
   const { figure, most, day } = beyond;
   if (figure === 'databaseBytes') {
     if (day === horizon.from) return `Shrink the database now: it exceeds ${alertText(sizing)}.`;
-    const doubt = assumedSize ? ' Its size is assumed, so measure it now: it may already be full.' : '';
+    const doubt = assumedSize ? ' Object sizes are assumed, so measure the database now: it may already be full.' : '';
     return `Shrink the database by ${formatMonth(day)}, when it reaches ${alertText(sizing)}.${doubt}`;
   }
   const limit = `the ${formatCount(most)} ${figure} that Kubernetes supports`;
@@ -58,8 +58,8 @@ export function assumedSizeText(plan: Plan): string | undefined {
     ? `${formatShare(assumedSize.share)} of the database is ${assumedSize.kind}, at an assumed ${formatBytes(assumedSize.valueBytes)} each.`
     : 'Object sizes are assumed.';
   return plan.managed
-    ? `${assumption} Pass kube-apiserver’s metric apiserver_storage_size_bytes as --database-size.`
-    : `${assumption} Pass kube-apiserver’s metric apiserver_storage_size_bytes as --database-size, or plan from a backup with --snapshot FILE.`;
+    ? `${assumption} Set --database-size to the value of apiserver_storage_size_bytes.`
+    : `${assumption} Set --database-size to the value of apiserver_storage_size_bytes, or plan from a backup with --snapshot FILE.`;
 }
 
 export function testedFact(plan: Plan): Fact {
@@ -86,23 +86,24 @@ export function carriesText(plan: Plan): string | undefined {
   const { nodes, pods, limit, nodesInQuota } = plan.carries;
   if (limit === 'load') {
     const { headroom } = plan.order;
-    return headroom && `The first limit is the measured one: the run sustained ${headroomText(headroom)}.`;
+    return headroom && `Growth is limited by the measured throughput: the run sustained ${headroomText(headroom)}.`;
   }
   if (!hasOwnNodes(plan) || nodes.value === 0 || chosenIn(plan)?.verdict !== 'pass') return undefined;
   const { order, quotaBytes } = plannedSize(plan);
   const round = (value: number): string => formatCount(roughly(value));
   const [low, high] = [round(nodes.low), round(nodes.high)];
-  const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods of this kind${low === high ? '' : ` (${low} to ${high} nodes)`}`;
+  const range = low === high ? '' : ` (range: ${low} to ${high} nodes)`;
+  const size = `about ${round(nodes.value)} nodes and ${round(pods.value)} pods${range}`;
   const resource = { sizeBytes: 'size', iops: 'IOPS', mibPerS: 'throughput' }[order.volumeLimit?.resource ?? 'iops'];
-  const first = {
-    disk: `the ${resource} of this volume`,
-    database: 'etcd’s largest quota',
-    kubernetes: 'what Kubernetes supports',
+  const bottleneck = {
+    disk: `The limiting factor is the volume’s ${resource}.`,
+    database: 'The limiting factor is etcd’s maximum recommended quota.',
+    kubernetes: 'The limiting factor is the maximum cluster size that Kubernetes supports.',
   }[limit];
-  const quota =
+  const isQuotaReachedFirst =
     nodesInQuota !== undefined &&
-    Math.max(order.sizing.quotaBytes, quotaBytes.value) < DEFAULT_THRESHOLDS.quotaMax.value &&
-    `The ${formatBytes(order.sizing.quotaBytes)} quota supports about ${round(nodesInQuota)} nodes.`;
-  const lead = quota ? 'With a larger quota and room for it on the volume, the' : 'The';
-  return joined([quota, `${lead} first limit is at ${size}: ${first}.`, 'This limit is estimated, not measured.'], ' ');
+    Math.max(order.sizing.quotaBytes, quotaBytes.value) < DEFAULT_THRESHOLDS.quotaMax.value;
+  return isQuotaReachedFirst
+    ? `The ${formatBytes(order.sizing.quotaBytes)} quota supports about ${round(nodesInQuota)} nodes. With a larger quota and enough volume space, the cluster can grow to ${size}. ${bottleneck} These limits are estimated, not measured.`
+    : `The cluster can grow to ${size}. ${bottleneck} This limit is estimated, not measured.`;
 }

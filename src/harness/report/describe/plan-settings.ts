@@ -1,6 +1,7 @@
 /** The etcd settings that a plan recommends. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { diskVerdictOf, plannedSize } from '../../judge/plan/chosen.ts';
+import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import { spaceFor } from '../../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/thresholds.ts';
 import type { Plan } from '../../results/plan.ts';
@@ -38,7 +39,7 @@ export function settingsFacts(plan: Plan, isSummary = false): Fact[] {
     [
       'Latency',
       leastWriteMs
-        ? `With a round trip of ${formatMs(peerRttMs)}, a write takes at least ${formatMs(leastWriteMs)}.`
+        ? `With a peer RTT of ${formatMs(peerRttMs)}, each write takes at least ${formatMs(leastWriteMs)}.`
         : undefined,
     ],
     quotaFact(plan, isSummary),
@@ -53,7 +54,7 @@ function quotaFact(plan: Plan, isSummary: boolean): Fact {
   const { sizing, restsOnSizes } = plannedSize(plan).order;
   const { quotaBytes, quotaReason, currentQuotaBytes } = sizing;
   if (restsOnSizes && quotaReason !== 'maximum')
-    return quotaRow(quotaBytes, currentQuotaBytes, 'The real object sizes decide if this is sufficient.');
+    return quotaRow(quotaBytes, currentQuotaBytes, 'Whether this is sufficient depends on the actual object sizes.');
   if (isSummary && quotaReason === 'custom-resources' && !currentQuotaBytes)
     return ['Quota', `${formatBytes(quotaBytes)}, to leave room for custom resources`];
   const current = currentQuotaText(plan);
@@ -68,9 +69,7 @@ function currentQuotaText(plan: Plan): string | undefined {
   if (lasts.value === null) return 'The estimated database fits the current quota.';
   const { until } = plan.horizon;
   const worst =
-    lasts.low !== null && lasts.low <= until && lasts.value > until
-      ? ` (at worst until ${formatMonth(lasts.low)})`
-      : '';
+    lasts.low !== null && lasts.low <= until && lasts.value > until ? ` (worst case: ${formatMonth(lasts.low)})` : '';
   return `The estimated database fits the current quota until ${formatMonth(lasts.value)}${worst}.`;
 }
 
@@ -78,13 +77,10 @@ function currentQuotaText(plan: Plan): string | undefined {
 export function requiredSettingsText(plan: Plan): string | undefined {
   const { autoCompaction, replacedSnapshotCount, quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
   const wouldOverflow = spaceFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
-  const required = joined(
-    [autoCompaction && 'auto-compaction', replacedSnapshotCount && wouldOverflow && 'a lower snapshot count'],
-    ' and ',
-  );
   const day = quotaRaiseDay(plan);
   const sentences = [
-    required && `This requires ${required}, so set that first.`,
+    autoCompaction && 'This requires auto-compaction, so enable it first.',
+    replacedSnapshotCount && wouldOverflow && 'This requires a lower snapshot count, so set that first.',
     day && `Raise the quota to ${formatBytes(quotaBytes)} by ${formatMonth(day)}.`,
   ];
   return joined(sentences, ' ') || undefined;
@@ -108,7 +104,7 @@ export function settingsWarning(plan: Plan): string | undefined {
     return resizeFirstText(sizing);
   if (disk !== undefined && diskVerdictOf(plan) === 'fail') {
     // The name of a probed disk is a path, which must not end a comment.
-    return `${disk.name} fails this plan, and no setting makes up for that: ${disk.text}.`.replace(/\s+/g, ' ');
+    return `${disk.name} fails this plan, and etcd settings cannot compensate: ${disk.text}.`.replace(/\s+/g, ' ');
   }
   return sizing.quotaReason === 'maximum' ? `${QUOTA_REASONS.maximum}.` : undefined;
 }
@@ -126,7 +122,7 @@ function snippetsOf(plan: Plan): Snippets {
 export function planSettingsText(plan: Plan, format: SettingFormat): string {
   if (plan.managed !== undefined)
     throw new UsageError(
-      `the etcd settings of a cluster on ${plan.managed} cannot be changed: remove --format ${format}`,
+      `etcd settings on ${MANAGED_SERVICES[plan.managed].title} cannot be changed: remove --format ${format}`,
     );
   return snippetText(snippetsOf(plan), format);
 }

@@ -5,7 +5,7 @@ import { isProbablySlow, MARGIN, SYNC_MS, UNLIMITED_MS } from '../../judge/plan/
 import type { Offer, Plan } from '../../results/plan.ts';
 import { countOf, formatBytes, formatCount, formatMonth, formatMs, type Resources } from '../../results/run/index.ts';
 import { smallVolumeText } from '../../wording/sizing.ts';
-import { type Blocks, chart, type DataTable, paragraph, section, table } from '../blocks.ts';
+import { type Blocks, chart, type DataTable, type Item, paragraph, section, table } from '../blocks.ts';
 import { iopsChart } from '../charts/iops.ts';
 import { AND, joined, roughly } from './parts.ts';
 import { money } from './plan-cost.ts';
@@ -47,16 +47,17 @@ export function presentText(plan: Plan): string | undefined {
     const why =
       chosen.withCredits && !disk.withCredits
         ? 'This workload can exhaust its burst credits.'
-        : 'The speed of gp2 depends on its size.';
+        : 'gp2 performance scales with volume size.';
     return `Resize the volume from ${formatCount(disk.sizeGiB)} to ${formatCount(chosen.sizeGiB)} GiB ${when}, or switch to gp3. ${why}`;
   }
   const changes = lacks.map(({ resource, has, needs }) => {
     const [from, to] = [has, ordered?.[resource] ?? needs].map((value) => figureText(plan, resource, value));
-    return `from ${from} to ${to}${resource === 'iops' ? ' IOPS' : ''}`;
+    const unit = resource === 'iops' ? ' IOPS' : '';
+    return { increase: `from ${from} to ${to}${unit}`, shortfall: `${to}${unit} (it has ${from})` };
   });
   return ordered || disk.confidence === 'measured' || lacks.every(({ resource }) => resource === 'sizeBytes')
-    ? `Increase the volume ${AND.format(changes)} ${when}.`
-    : `Replace the volume ${when}: it needs to go ${AND.format(changes)}.`;
+    ? `Increase the volume ${AND.format(changes.map(({ increase }) => increase))} ${when}.`
+    : `Replace the volume ${when}: it needs ${AND.format(changes.map(({ shortfall }) => shortfall))}.`;
 }
 
 /** Even on a probed disk, the workload is an estimate. */
@@ -100,27 +101,33 @@ export function volumeTable(plan: Plan): DataTable {
 }
 
 /** How the volume's figures were derived. */
-export function volumeReasons(plan: Plan): string | undefined {
+export function volumeReasons(plan: Plan): Item[] {
   const { order, diskSizeBytes } = plannedSize(plan);
-  if (order.steps === undefined) return undefined;
+  if (order.steps === undefined) return [];
   const [present, chosen] = [presentIn(plan), chosenIn(plan)];
   const { savedS, title = 'the volume' } = chosen ?? present ?? {};
   const isLarger = chosen !== undefined && present === undefined && chosen.sizeGiB * 2 ** 30 > diskSizeBytes;
-  return joined(
-    [
-      `The minimum size holds a full ${formatBytes(order.sizing.quotaBytes)} quota, a copy of it during defragmentation, and ${formatBytes(order.sizing.walBytes)} of WAL.`,
-      `Below the minimum speed, the estimated workload fails the probe’s checks. The plan recommends ${MARGIN} times the minimum IOPS and throughput, and enough throughput to copy the database in time.`,
-      savedS === undefined
-        ? `No burst allowance is published for ${title}, so the plan assumes none.`
-        : `The plan counts on the burst allowance that ${title} shows in published tests: ${formatMs(1000 * savedS)} of unused IOPS.`,
-      (chosen ?? present)?.withCredits &&
-        'Burst credits count, because the average load stays under half of the baseline.',
-      order.iops > (order.sustained?.iops ?? Infinity) &&
-        'The instance’s baseline may be lower, because the volume needs these IOPS only for peaks of under a second.',
-      isLarger && 'The volume is larger than the data needs, because its speed depends on its size.',
-    ],
-    ' ',
-  );
+  const size = [
+    `The minimum holds a full ${formatBytes(order.sizing.quotaBytes)} quota, a second copy during defragmentation, and ${formatBytes(order.sizing.walBytes)} of WAL.`,
+    isLarger && 'The volume to order is larger than that, because its performance scales with its size.',
+  ];
+  const speed = [
+    `Below the minimum, the estimated workload fails the disk checks. The recommendation is ${MARGIN} times the minimum, with enough throughput to copy the database during maintenance.`,
+    order.iops > (order.sustained?.iops ?? Infinity) &&
+      'The instance’s baseline IOPS can be lower, because the peaks last less than a second.',
+  ];
+  const burst = [
+    savedS === undefined
+      ? `No burst allowance is published for ${title}, so the plan assumes none.`
+      : `The plan assumes that ${title} accumulates ${formatMs(1000 * savedS)} of unused IOPS, as it does in published tests.`,
+    (chosen ?? present)?.withCredits &&
+      'Burst credits are included, because the average load stays below half of the baseline.',
+  ];
+  return [
+    { title: 'Volume size:', text: joined(size, ' ') },
+    { title: 'IOPS and throughput:', text: joined(speed, ' ') },
+    { title: 'Burst allowance:', text: joined(burst, ' ') },
+  ];
 }
 
 /** The step of the volume to take, or else of the recommendation. */
@@ -128,7 +135,7 @@ function markedStep(plan: Plan): { iops: number; name: string } {
   const { steps = [], iops: advised } = plannedSize(plan).order;
   const iops = steps.find((step) => step.iops >= advised)?.iops ?? advised;
   if (chosenIn(plan)?.iops !== iops) return { iops, name: 'recommended' };
-  return { iops, name: chosenIn(plan) === presentIn(plan) ? 'current' : 'order' };
+  return { iops, name: chosenIn(plan) === presentIn(plan) ? 'current' : 'to order' };
 }
 
 type Step = NonNullable<Plan['order']['steps']>[number];
@@ -143,7 +150,7 @@ function stepsTable(plan: Plan): Blocks {
   if (order.steps === undefined) return undefined;
   const last = order.steps.findIndex(isUnlimited);
   if (last === 0)
-    return paragraph(`IOPS are not the limit: more than ${formatCount(order.steps[0]!.iops)} make no sync faster.`);
+    return paragraph(`Provisioning more than ${formatCount(order.steps[0]!.iops)} IOPS does not reduce fsync latency.`);
   const steps = order.steps.slice(0, last === -1 ? undefined : last + 1);
   const hasPrices = steps.some(({ pricePerMonth }) => pricePerMonth !== null);
   const marked = markedStep(plan);
@@ -155,16 +162,14 @@ function stepsTable(plan: Plan): Blocks {
     columns: [
       'IOPS',
       ...(hasPrices ? ['Monthly storage cost'] : []),
-      'WAL fsync p99 in a burst',
-      'Commits in a compaction',
+      'WAL fsync p99 (burst)',
+      'Max commit (compaction)',
     ],
     rows: steps.map((step) => [
-      joined([formatCount(step.iops), names.get(step.iops)], ', '),
+      names.has(step.iops) ? `${formatCount(step.iops)} (${names.get(step.iops)!})` : formatCount(step.iops),
       ...(hasPrices ? [money(step.pricePerMonth, plan)] : []),
       step.burstSyncMs <= UNLIMITED_MS.sync ? 'not throttled' : formatMs(roughly(step.burstSyncMs)),
-      step.compactionCommitMs <= UNLIMITED_MS.commit
-        ? 'not throttled'
-        : `up to ${formatMs(roughly(step.compactionCommitMs))}`,
+      step.compactionCommitMs <= UNLIMITED_MS.commit ? 'not throttled' : formatMs(roughly(step.compactionCommitMs)),
     ]),
   });
 }
@@ -177,7 +182,7 @@ export function whatMoneyBuys(plan: Plan): Blocks {
     'IOPS vs. cost',
     stepsTable(plan),
     paragraph(
-      `This is computed for ${formatMonth(plan.horizon.until)} and ${countOf(plan.members, 'volume')}, as if each small sync took ${formatMs(SYNC_MS)}. The p99 of a real disk is higher, whatever its IOPS.`,
+      `Modeled for ${formatMonth(plan.horizon.until)} and ${countOf(plan.members, 'volume')}, assuming ${formatMs(SYNC_MS)} per unthrottled fsync. A real disk has a higher p99 at any IOPS.`,
     ),
     chart('iops-chart', () => iopsChart(byIops, [{ name: 'minimum', iops: minimum.iops }, markedStep(plan)])),
   );

@@ -142,16 +142,22 @@ function fullReport(plan: ResultOf<'plan'>): Blocks {
     otherDisks(plan),
     whatMoneyBuys(plan),
     section(
-      'Limits and maintenance',
-      paragraph(joined([planHeadline(plan), carriesText(plan)], ' ')),
-      paragraph(maintenanceText(plan)),
+      'Scaling limits',
+      paragraph(planHeadline(plan)),
+      paragraph(carriesText(plan)),
+      plan.nodes > 0 &&
+        folded(
+          'Database size by node count',
+          chart('growth-chart', () => growthChart(plan)),
+        ),
     ),
-    plan.contents ? folded('The objects and writes that the plan counts on', table(kindsTable(plan))) : contents(plan),
+    maintenanceSection(plan),
+    plan.contents ? folded('Objects and write rates used in the plan', table(kindsTable(plan))) : contents(plan),
     section(
       'Assumptions',
       list(inputsOf(plan)),
       detail(paragraph('Sources:'), sourcesOf(plan)),
-      folded('All figures, with their ranges', allFigures(plan)),
+      folded('All estimates and ranges', allFigures(plan)),
     ),
     volumeCheck(plan),
   ];
@@ -169,10 +175,17 @@ function fileTable(plan: Plan, maxRows?: number): DataTable {
   return { columns, rows: [...rows, ...rest] };
 }
 
+/** Omits the average size and the write rate, so that long custom resource names fit 80 columns. */
+function summaryFileTable(plan: Plan): DataTable {
+  const { columns, rows } = fileTable(plan, SUMMARY_ROWS);
+  const narrow = <T>(cells: readonly T[]): T[] => cells.toSpliced(2, 2);
+  return { columns: narrow(columns), rows: rows.map(narrow) };
+}
+
 function managedRemedies(plan: Plan, provider: ManagedProvider, maxCount?: number): Blocks {
   const remedies = plan.remedies.slice(0, maxCount).map(({ text }) => text);
   return (
-    remedies.length > 0 && section('What frees space', list(remedies, 'steps'), note(defragmentationText(provider)))
+    remedies.length > 0 && section('How to free space', list(remedies, 'steps'), note(defragmentationText(provider)))
   );
 }
 
@@ -180,7 +193,7 @@ function managedSummary(plan: Plan, provider: ManagedProvider): Blocks {
   return [
     shortAnswer(plan, managedDecision(plan, provider)),
     facts([managedQuotaFact(plan, provider), databaseFact(plan), ['Forecast', forecastText(plan)], jobsFact(plan)]),
-    table(fileTable(plan, SUMMARY_ROWS)),
+    table(summaryFileTable(plan)),
     managedRemedies(plan, provider, SUMMARY_ROWS),
     warningSection(plan),
   ];
@@ -193,15 +206,15 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
     fullAnswer(plan, managedDecision(plan, provider)),
     warningList(plan),
     growthSection(plan),
-    section('What fills the database', table(fileTable(plan))),
+    section('Database contents', table(fileTable(plan))),
     managedRemedies(plan, provider),
     jobsInFull(plan),
     section(
       'Assumptions',
       facts([managedQuotaFact(plan, provider), ['Not included', notIncludedText(plan)]]),
       list(inputsOf({ ...plan, inputs })),
-      detail(paragraph('Source of the quota:'), list([linked(MANAGED_SERVICES[provider].source)])),
-      plan.command !== undefined && folded('To make this plan again', paste(plan.command)),
+      detail(paragraph('Quota source:'), list([linked(MANAGED_SERVICES[provider].source)])),
+      plan.command !== undefined && folded('Reproduce this plan', paste(plan.command)),
     ),
   ];
 }
@@ -209,12 +222,12 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
 /** Plans of earlier releases have only what a member uses. */
 function describeWithoutOrder(plan: ResultOf<'plan'>): Blocks {
   const { disks, quotaBytes, diskSizeBytes, machineMemoryBytes } = plannedSize(plan);
-  const text = `It planned a quota of ${formatBytes(quotaBytes.value)}, a disk of ${formatBytes(diskSizeBytes)} and ${formatBytes(machineMemoryBytes)} of memory, without room for bursts or growth: plan again before you order.`;
+  const text = `This plan is from an earlier release and leaves no room for bursts or growth (${formatBytes(quotaBytes.value)} quota, ${formatBytes(diskSizeBytes)} volume, ${formatBytes(machineMemoryBytes)} of memory). Run etcdmark plan again before you provision.`;
   return [
     answer({ subject: SUBJECT, text: planHeadline(plan), second: { mark: 'warning', text }, about: plan.source }),
     reasonList(disks.map((disk) => ({ verdict: disk.verdict, text: `${disk.name}: ${disk.text}` }))),
     contents(plan),
-    section('What a member uses', allFigures(plan)),
+    section('Resource usage per member', allFigures(plan)),
   ];
 }
 
@@ -223,9 +236,9 @@ function contents(plan: Plan): Blocks {
     plan.remedies.map(({ id, text, savesBytes }) => (id ? text : `${text}: saves ${formatBytes(savesBytes)}.`)),
     'steps',
   );
-  const title = 'What makes it smaller, the cheapest change first';
+  const title = 'How to free space (easiest first)';
   return section(
-    'What fills the database',
+    'Database contents',
     table(kindsTable(plan)),
     remedies && [inShort(paragraph(`${title}:`), remedies), folded(title, remedies)],
   );
@@ -235,9 +248,9 @@ function allFigures(plan: ResultOf<'plan'>): Blocks {
   const { because } = plannedSize(plan).databaseBytes;
   return [
     table(needsTable(plan)),
-    because.length > 0 && note(`What moves the size most: ${because.join('; ')}.`),
-    plan.nodes > 0 && Object.hasOwn(plan, 'order') && chart('growth-chart', () => growthChart(plan)),
-    plan.command !== undefined && [paragraph('To make this plan again:'), paste(plan.command)],
+    because.length > 0 && note(`Main sources of uncertainty in the database size: ${because.join('; ')}.`),
+
+    plan.command !== undefined && [paragraph('To reproduce this plan:'), paste(plan.command)],
   ];
 }
 
@@ -246,7 +259,7 @@ function inputsOf({ inputs, mainAssumption }: Plan): Item[] {
     const names = inputs.filter(({ origin }) => origin === title.toLowerCase()).map(({ name }) => name);
     return names.length === 0 ? [] : { title: `${title}:`, text: `${names.join('; ')}.` };
   });
-  return mainAssumption ? [...byOrigin, { title: 'Main assumption:', text: `${mainAssumption}.` }] : byOrigin;
+  return mainAssumption ? [...byOrigin, { title: 'Largest uncertainty:', text: `${mainAssumption}.` }] : byOrigin;
 }
 
 function sourcesOf(plan: Plan): Blocks {
@@ -263,12 +276,26 @@ function linked(source: string): Item {
   return { text, href };
 }
 
-function maintenanceText(plan: Plan): string {
+function maintenanceSection(plan: Plan): Blocks {
   const { databaseBytes, defragmentS, catchUpS, restoreS } = plannedSize(plan).order;
   const time = ({ value }: Estimate): string => formatSeconds(roughly(value));
   const network = plan.inputs.find(({ id }) => id === 'network');
-  const assumption = network ? ` The catch-up time assumes ${network.name}; a slower link takes longer.` : '';
-  return `In ${formatMonth(plan.horizon.until)}, with ${formatBytes(databaseBytes.value)} on the recommended disk, a defragmentation stops a member for about ${time(defragmentS)}, a new member catches up in ${time(catchUpS)}, and a restore takes ${time(restoreS)}.${assumption}`;
+  const basis = [
+    `Estimated for ${formatMonth(plan.horizon.until)}, with a ${formatBytes(databaseBytes.value)} database on the recommended disk.`,
+    network && `The catch-up time assumes ${network.name}.`,
+  ];
+  return section(
+    'Maintenance',
+    table({
+      columns: ['Operation', 'Duration'],
+      rows: [
+        ['Defragmentation (blocks the member)', time(defragmentS)],
+        ['New member catch-up', time(catchUpS)],
+        ['Restore from backup', time(restoreS)],
+      ],
+    }),
+    paragraph(joined(basis, ' ')),
+  );
 }
 
 function rangeText({ low, high }: Estimate, format: (value: number) => string): string {
@@ -283,28 +310,28 @@ function rangeAside(range: Estimate, format: (value: number) => string): string 
 
 function planHeadline(plan: Plan): string {
   const { databaseBytes, ...size } = plannedSize(plan);
-  const who = !hasOwnNodes(plan)
-    ? 'This cluster needs'
-    : `${countOf(size.nodes, 'node')} and ${countOf(size.pods, 'pod')} need`;
-  return `${who} an etcd database of about ${formatBytes(databaseBytes.value)}${rangeAside(databaseBytes, formatBytes)}.`;
+  const estimate = `${formatBytes(databaseBytes.value)}${rangeAside(databaseBytes, formatBytes)}`;
+  return hasOwnNodes(plan)
+    ? `With ${countOf(size.nodes, 'node')} and ${countOf(size.pods, 'pod')}, the estimated database size is ${estimate}.`
+    : `The estimated database size is ${estimate}.`;
 }
 
 const bytesPerS = (value: number): string => `${formatBytes(value)}/s`;
 
 const ROWS = [
-  ['Database', 'databaseBytes', formatBytes],
-  ['\u00a0\u00a0objects', 'liveBytes', formatBytes],
+  ['Database size', 'databaseBytes', formatBytes],
+  ['\u00a0\u00a0live data', 'liveBytes', formatBytes],
   ['\u00a0\u00a0history', 'historyBytes', formatBytes],
-  ['Memory of a member', 'memoryBytes', formatBytes],
+  ['Memory per member', 'memoryBytes', formatBytes],
   ['Writes', 'writesPerS', formatRate],
-  ['WAL syncs', 'walSyncsPerS', formatRate],
-  ['WAL bytes', 'walBytesPerS', bytesPerS],
-  ['Disk writes', 'diskBytesPerS', bytesPerS],
-  ['Disk writes (IOPS)', 'diskWritesPerS', formatCount],
-  ['Leader to members', 'networkBytesPerS', bytesPerS],
+  ['WAL fsyncs', 'walSyncsPerS', formatRate],
+  ['WAL throughput', 'walBytesPerS', bytesPerS],
+  ['Disk write throughput', 'diskBytesPerS', bytesPerS],
+  ['Disk write IOPS', 'diskWritesPerS', formatCount],
+  ['Replication traffic', 'networkBytesPerS', bytesPerS],
   ['Defragmentation pause', 'defragmentS', (value: number) => formatMs(1000 * value)],
-  ['Restore from a backup', 'restoreS', formatSeconds],
-  ['New member catches up', 'catchUpS', formatSeconds],
+  ['Restore from backup', 'restoreS', formatSeconds],
+  ['New member catch-up', 'catchUpS', formatSeconds],
 ] as const;
 
 function needsTable(plan: Plan): DataTable {
@@ -317,7 +344,7 @@ function needsTable(plan: Plan): DataTable {
         : [format(one[figure].value), rangeText(one[figure], format)],
     ),
   ]);
-  return { columns: ['', 'Now', 'Range', ...(plan.target === undefined ? [] : ['Then', 'Range'])], rows };
+  return { columns: ['', 'Now', 'Range', ...(plan.target === undefined ? [] : ['Planned', 'Range'])], rows };
 }
 
 function kindsTable(plan: Plan, maxRows = 6): DataTable {
@@ -334,7 +361,7 @@ function kindsTable(plan: Plan, maxRows = 6): DataTable {
   };
   const shown = kinds.length > maxRows + 1 ? [...kinds.slice(0, maxRows), others] : kinds;
   return {
-    columns: ['Resource type', 'Count', 'Size', 'Writes', 'Objects', 'History'],
+    columns: ['Resource type', 'Count', 'Avg size', 'Writes', 'Live data', 'History'],
     rows: shown.map((kind) => [
       kind.name,
       formatCount(kind.count),

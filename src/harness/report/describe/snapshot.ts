@@ -7,8 +7,8 @@ const ROWS: Readonly<Record<string, (snapshot: Snapshot) => string>> = {
   Start: ({ startS }) => formatMs(1_000 * startS),
   Compaction: ({ compactS }) => formatMs(1_000 * compactS),
   Defragmentation: ({ defragmentS }) => formatMs(1_000 * defragmentS),
-  'Size after that': ({ defragmentedBytes }) => formatBytes(defragmentedBytes),
-  'Objects that lists read': ({ listedObjects }) => formatCount(listedObjects),
+  'Size after defragmentation': ({ defragmentedBytes }) => formatBytes(defragmentedBytes),
+  'Objects read by list requests': ({ listedObjects }) => formatCount(listedObjects),
 };
 
 /** One column for each name. Nothing if none has a backup. */
@@ -20,7 +20,7 @@ export function snapshotTable(byColumn: Readonly<Record<string, Snapshot | undef
     table({
       columns: [`Backup of ${formatBytes(first.sizeBytes)}`, ...Object.keys(byColumn)],
       rows: Object.entries(ROWS).map(([name, of]) => [name, ...snapshots.map((one) => (one ? of(one) : '–'))]),
-      note: 'Each time was measured once, on one member without load, and is not judged.',
+      note: 'Each duration was measured once on a single idle member, and does not affect the verdict.',
     }),
     first.hasNoSpaceAlarm && note('The backup has a NOSPACE alarm, which was disarmed in the copy.'),
   ];
