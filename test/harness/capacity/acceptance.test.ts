@@ -142,7 +142,7 @@ it.each([
   [['probe', '--plan', FILE, '--recipe=wal'], '--plan has no effect with --recipe wal'],
   [['assess', '--plan', FILE, '--endpoints=127.0.0.1:1'], 'name its directory'],
   [['probe', '--plan', save('probe.json', JSON.stringify(buildProbe()))], 'use the output of etcdmark plan --json'],
-  [['probe', '--plan', `${import.meta.dirname}/cases/plan-without-order.json`], 'make it again'],
+  [['probe', '--plan', `${import.meta.dirname}/cases/plan-without-order.json`], 'regenerate it'],
 ])('refuses %j', async (argv, message) => {
   const { exitCode, stderr } = await runCli(argv);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);

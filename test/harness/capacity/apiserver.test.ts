@@ -32,7 +32,7 @@ it('starts from a measured file that its objects do not explain, also in 20 MB o
   expect(plan.databaseBytes.value).toBeCloseTo(5e9);
   expect(plan.quotaBytes.value).toBeGreaterThan(5e9 * 1.02 ** 24);
   expect(plan.memoryBytes.value).toBeGreaterThan(4e9);
-  expect(plan.warnings[0]).toMatch(/^96\.\d% of the 4\.66 GiB are not explained/);
+  expect(plan.warnings[0]).toMatch(/^96\.\d% of the 4\.66 GiB database is unaccounted for/);
   expect(plan.inputs).toContainEqual({ name: 'sizes of objects', origin: 'assumed' });
 });
 
@@ -52,7 +52,7 @@ it.each([
 it('estimates the rates of a file that does not tell its time, and says so', async () => {
   const { kinds, warnings } = await planned('--apiserver', save('m.txt', caseOf('apiserver-1.25.txt')));
   expect(kinds.find(({ name }) => name === 'pods')!.writesPerS).toBeCloseTo(18, 0);
-  expect(warnings.join()).toMatch(/do not tell when/);
+  expect(warnings.join()).toMatch(/have no timestamp/);
 });
 
 it('does not plan a large cluster by the small file of a new one', async () => {
@@ -106,9 +106,9 @@ it('lets kubectl fetch the metrics, below the path of the server, and reports it
 });
 
 it.each([
-  ['', /not a kubeconfig, and not the metrics/],
+  ['', /neither a kubeconfig nor kube-apiserver metrics/],
   [caseOf('apiserver-1.25.txt').repeat(2), /several scrapes/],
-  [caseOf('apiserver-1.25.txt').replace(/^process.*/, ''), /only a part/],
+  [caseOf('apiserver-1.25.txt').replace(/^process.*/, ''), /metrics are incomplete/],
   [caseOf('apiserver-1.25.txt').replace(/(objects.*) \d+/g, '$1 -1'), /not counted its objects/],
 ])('refuses a file that cannot give a plan (%#)', async (text, reason) => {
   const { stdout, stderr } = await runCli(['plan', '--apiserver', save('m.txt', text)]);

@@ -49,5 +49,5 @@ it('says that an answer did not end', async () => {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  await expect(observeApiserver(url, 0, {})).rejects.toThrow('no complete answer within 120 s');
+  await expect(observeApiserver(url, 0, {})).rejects.toThrow('no complete response within 120 s');
 });

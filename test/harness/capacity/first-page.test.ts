@@ -43,7 +43,7 @@ describe('the cluster', () => {
 
   it('says how to get a PDF', async () => {
     const { stderr } = await runCli(['plan', '--nodes=3', '--disk=gp3', '--force', '--report', save('plan.pdf', '')]);
-    expect(stderr).toMatch(/plan.pdf gets an HTML page. For a PDF, .* print it/);
+    expect(stderr).toMatch(/plan.pdf will contain HTML. For a PDF, .* print it/);
   });
 });
 
@@ -143,5 +143,5 @@ describe('a database that is mostly one custom resource', () => {
 
 it('names the network speed behind the catch-up time', async () => {
   const plan = await planned('--nodes=5', '--database-size=700MB', '--peer-rtt-ms=30', '--disk=nvme', '--months=0');
-  expect(await render(plan, 'markdown')).toMatch(/catches up in .* assumes a network of 1 Gbit\/s/);
+  expect(await render(plan, 'markdown')).toMatch(/New member catch-up .* assumes a network of 1 Gbit\/s/s);
 });

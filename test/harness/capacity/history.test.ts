@@ -39,7 +39,7 @@ it('takes no growth from two days, and no plan from none', () => {
     growthPerMonth: undefined,
     warnings: [expect.stringMatching(/7 days/)],
   });
-  expect(() => trendOf(historyOf(0))).toThrow(/needs two scrapes/);
+  expect(() => trendOf(historyOf(0))).toThrow(/needs at least two samples/);
 });
 
 it('corrects the rates of an apiserver that sees a part of the writes', () => {

@@ -22,7 +22,7 @@ describe('a file that its objects do not explain', () => {
     const plan = await planned('--apiserver', pathOf('apiserver-large-database.txt'), '--what-if=nodes=200,pods=6000');
     const { value, high } = plan.target!.databaseBytes;
     expect([value < 1.1 * plan.databaseBytes.value, high > 9e9]).toEqual([true, true]);
-    expect(plan.warnings[0]).toContain('not explained');
+    expect(plan.warnings[0]).toContain('unaccounted for');
   });
 });
 
@@ -32,7 +32,7 @@ it('plans from counts alone, with the heartbeats of the nodes', async () => {
   expect(kinds.find(({ name }) => name === 'scanreports.example.com')!.count).toBe(48_000);
   expect(kinds.find(({ name }) => name === 'leases')!.writesPerS).toBeGreaterThanOrEqual(64);
   expect(inputs).toContainEqual({ name: 'rates of writes', origin: 'assumed' });
-  expect(warnings.join()).toMatch(/only a part of the metrics.*usual ones are assumed/);
+  expect(warnings.join()).toMatch(/metrics are incomplete.*typical rates are assumed/);
 });
 
 it('doubts the rates of five minutes, and takes no bytes from measured objects', async () => {
@@ -44,7 +44,7 @@ apiserver_resource_size_estimate_bytes{resource="pods"} 1395000
 etcd_requests_total{operation="update",resource="pods"} 6000
 `;
   const { warnings, kinds, liveBytes, historyBytes } = await planned('--apiserver', save('m.txt', metrics));
-  expect(warnings.join()).toMatch(/writes of only 5 min, too few/);
+  expect(warnings.join()).toMatch(/only 5 min of writes, which is too short/);
   expect(kinds[0]!.liveBytes).toBeGreaterThan(1_395_000);
   expect(liveBytes.value + historyBytes.value).toBeLessThanOrEqual(9e6);
 });
@@ -89,14 +89,14 @@ describe('a plan that is handed on', () => {
     ];
     for (const text of texts) {
       expect(text).toMatch(/^## .*\n300 nodes growing.*\[etcd, hardware recommendations\]\(https:/s);
-      expect(text).toMatch(/an etcd database of about 3\.73\sGiB\./);
+      expect(text).toMatch(/estimated database size is 3\.73\sGiB\./);
     }
   });
 
   it.each([
     ['', 'is empty'],
-    ['✓ Take gp3: it carries this load.', 'is not a plan in JSON'],
-    ['{}', 'is not a plan in JSON'],
+    ['✓ Take gp3: it carries this load.', 'is not a JSON plan'],
+    ['{}', 'is not a JSON plan'],
   ])('is not %j', async (text, what) => {
     const file = save('plan.json', text);
     const { exitCode, stderr } = await runCli(['probe', dirname(file), '--plan', file]);
@@ -106,6 +106,6 @@ describe('a plan that is handed on', () => {
   it('may name a profile that is elsewhere', async () => {
     const file = save('plan.json', JSON.stringify({ ...(await planned('--nodes=3')), profile: 'mine.yaml' }));
     const { exitCode, stderr } = await runCli(['assess', dirname(file), '--plan', file]);
-    expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/names the profile mine\.yaml.*--profile FILE/)]);
+    expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/refers to the profile mine\.yaml.*--profile FILE/)]);
   });
 });

@@ -42,7 +42,13 @@ it('says how full the quota is, when it fills up, what fills it and what frees i
   const summary = (await render(plan, 'text', { summary: true })).replaceAll(/\s+/g, ' ');
   expect(summary).toContain('75% of 5.59 GiB used');
   expect(summary).toContain(`fills the quota in ${formatMonth(plan.forecast!.full.value!)}`);
-  expect(summary).toMatch(/Resource type.* admissionreports.kyverno.io 1,550,000.*What frees space.*admissionreports/);
+  expect(summary).toMatch(/Resource type.* admissionreports.kyverno.io 1,550,000.*How to free space.*admissionreports/);
+});
+
+it('fits the resource types of the summary into 80 columns', async () => {
+  const summary = await render(await planned('--provider=eks', '--apiserver', REPORTS), 'text', { summary: true });
+  expect(summary).toMatch(/^ +admissionreports.kyverno.io +1,550,000 +3\sGiB +–$/m);
+  expect(summary.split('\n').filter((line) => line.length > 80)).toEqual([]);
 });
 
 it('recommends no volume, instance or control plane flag', async () => {

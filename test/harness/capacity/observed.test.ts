@@ -30,7 +30,7 @@ etcd_requests_total{group="",operation="get",resource="nodes"} 99
 describe('the metrics of kube-apiserver', () => {
   it('have counts, sizes and rates', () => {
     const { kinds, source } = observedInMetrics(parseMetrics(METRICS), 2_000_000);
-    expect(source).toContain('started 17 min ago');
+    expect(source).toContain('covering 17 min of uptime');
     expect(kinds).toEqual([
       { name: 'pods', count: 200, valueBytes: 10_000, updatesPerS: 5, createsPerS: 1 },
       { name: 'nodes', count: 10, valueBytes: undefined, updatesPerS: 0, createsPerS: 0 },
@@ -86,7 +86,7 @@ describe('the metrics of kube-apiserver', () => {
   });
 
   it('are refused if they are those of another program', () => {
-    expect(() => observedInMetrics(parseMetrics('up 1'), 0)).toThrow(/not the metrics of a kube-apiserver/);
+    expect(() => observedInMetrics(parseMetrics('up 1'), 0)).toThrow(/not from kube-apiserver/);
   });
 });
 

@@ -19,7 +19,7 @@ it('answers gp3 or io2 for 200 CI jobs', async () => {
   expect(plan.order.defragmentS.value).toBeGreaterThan(plan.order.databaseBytes.value / gp3.mibPerS! / 2 ** 20);
   const { stdout } = await runCli(['report', save('plan.json', JSON.stringify(plan)), '--format', 'text']);
   expect(stdout).toMatch(
-    /^✓ Recommended: gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*pays\s+only.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
+    /^✓ Recommended: gp3.*100\sms heartbeat, 1\ss election timeout.*Quota +8\sGiB.*more\s+per\s+month\s+than\s+gp3.*--disk gp3,io2 --json > plan.json\netcdmark probe \S+ --plan plan.json --require-mount\n$/s,
   );
 });
 
@@ -44,7 +44,7 @@ it.each([
 ])('does not recommend %s', async (disk, answer) => {
   const { stdout } = await runCli(['plan', '--nodes=500', '--disk', disk]);
   expect(stdout).toMatch(answer);
-  expect(stdout).not.toMatch(/carr(y|ies)\s+about/);
+  expect(stdout).not.toMatch(/can\s+grow\s+to\s+about/);
 });
 
 it.each([
@@ -98,7 +98,7 @@ it('opens a plan that was stored without an order', async () => {
     `${import.meta.dirname}/cases/plan-without-order.json`,
     '--format=html',
   ]);
-  expect(stdout, stderr).toContain('plan again before you order');
+  expect(stdout, stderr).toContain('plan again before you provision');
 });
 
 it('orders a volume for the database, its copy during a defragmentation, and a snapshot', async () => {

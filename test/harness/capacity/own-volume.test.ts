@@ -40,7 +40,7 @@ it('has steps that cost more and never feel worse, with the order among them', a
     expect(step.pricePerMonth).toBeGreaterThan(steps[i]!.pricePerMonth!);
     expect(step.compactionCommitMs).toBeLessThanOrEqual(steps[i]!.compactionCommitMs);
   }
-  expect(await render(RAISED, 'html')).toMatch(/Latency by IOPS.*>minimum<.*>order</s);
+  expect(await render(RAISED, 'html')).toMatch(/commit latency by IOPS.*>minimum<.*>to order</s);
 });
 
 it('says what it assumes about a disk that has no published allowance, in the unit of its provider', async () => {
@@ -56,9 +56,9 @@ it('orders more for strict commits', async () => {
 
 it('calls the minimum computed, and marks an order only where there is one', async () => {
   const page = await render(await planned('--nodes=300', '--disk=nvme-plp'), 'html');
-  expect(page).toContain('Below the minimum speed, the estimated workload fails');
-  expect(page).toMatch(/Latency by IOPS.*>minimum<.*>recommended</s);
-  expect(page).not.toContain('>order<');
+  expect(page).toContain('Below the minimum, the estimated workload fails');
+  expect(page).toMatch(/commit latency by IOPS.*>minimum<.*>recommended</s);
+  expect(page).not.toContain('>to order<');
 });
 
 it('holds for the size of --what-if, and names that of today beside it', async () => {
@@ -68,7 +68,7 @@ it('holds for the size of --what-if, and names that of today beside it', async (
 
 it('says how to choose another disk if this one cannot be raised', async () => {
   expect(await render(await planned('--nodes=3000', '--disk=azure-p20'), 'markdown')).toMatch(
-    /Replace the volume.*plan without/s,
+    /Replace the volume.*omit --disk/s,
   );
-  expect(await render(RAISED, 'markdown')).not.toContain('plan without');
+  expect(await render(RAISED, 'markdown')).not.toContain('omit --disk');
 });

@@ -56,7 +56,7 @@ it('chooses on Google Cloud by price, whichever disk is typed first', async () =
 it('calls a tie a tie, and leaves an unknown price unknown', async () => {
   const plan = await planned('--nodes=1', '--disk=azure-p20,azure-p30');
   expect([plan.order.disk, plan.order.tiedWith]).toEqual(['azure-p20', ['azure-p30']]);
-  expect(plan.text).toMatch(/^Probe azure-p20 or azure-p30 first: they are tied/);
+  expect(plan.text).toMatch(/^Probe azure-p20 or azure-p30 first: they rank equally/);
   expect(plan.disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([null, null]);
 });
 
@@ -70,14 +70,14 @@ it('names power-loss protection and endurance for bare metal, and asks for a pro
 
 it('refuses the disk of another provider', async () => {
   const { exitCode, stderr } = await runCli(['plan', '--nodes=1', '--provider=gcp', '--disk=gp3']);
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('gp3 is a disk of AWS')]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('gp3 is only available on AWS')]);
 });
 
 it('reads the name of a price in any case, and warns of a misspelt one', async () => {
   const prices = save('prices.yaml', 'disks: { GP3: { perGiB: 1 }, io-2: { perGiB: 1 } }');
   const { disks, warnings } = await planned('--nodes=1', '--disk=gp3,io2', '--prices', prices);
   expect(disks.map(({ pricePerMonth }) => pricePerMonth)).toEqual([60, null]);
-  expect(warnings).toEqual([expect.stringMatching(/price of io-2 .* write io2/)]);
+  expect(warnings).toEqual([expect.stringMatching(/price of unknown disk io-2\. Did you mean io2\?/)]);
 });
 
 it('does not ask a single node for 3,000 IOPS, and claims no more nodes than Kubernetes supports', async () => {

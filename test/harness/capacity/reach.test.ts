@@ -17,13 +17,9 @@ async function shortAnswer(flags: string): Promise<string> {
 
 describe('what was not counted', () => {
   it.each([
-    [
-      '--set=jobs=280 --set=job-duration=15m',
-      'only the objects of this workload',
-      /custom resources.*--set system=tekton/,
-    ],
+    ['--set=jobs=280 --set=job-duration=15m', 'this workload’s objects only', /custom resources.*--set system=tekton/],
     ['--nodes=36 --pods=3000', 'custom resources not included', /Operators and their custom resources.*--snapshot/],
-    ['--profile=event-flood', 'only the objects of this workload', /All objects outside this workload/],
+    ['--profile=event-flood', 'this workload’s objects only', /All objects outside this workload/],
   ])('is in the short answer for %s, and the details say how to count it', async (flags, summary, details) => {
     const result = await plan(`${flags} --disk=gp3`);
     expect((await render(result, 'text', { summary: true })).replaceAll(/\s+/g, ' ')).toContain(summary);
@@ -36,7 +32,7 @@ describe('what was not counted', () => {
     ['workflows=600:250kB:1/s', false],
     ['pods=600:20kB', false],
   ])('are the writes of %s: %s', async (object, isWarned) => {
-    expect((await shortAnswer(`--nodes=25 --object=${object} --disk=gp3`)).includes('No writes are planned')).toBe(
+    expect((await shortAnswer(`--nodes=25 --object=${object} --disk=gp3`)).includes('The plan assumes no writes')).toBe(
       isWarned,
     );
   });
@@ -112,7 +108,7 @@ it.each([
 ])('for %s, the answer itself says that no plan was tried beyond %s', async (flags, limit) => {
   const { text } = await plan(`${flags} --provider=aws`);
   if (limit === undefined) expect(text).not.toContain('extrapolated');
-  else expect(text).toMatch(new RegExp(`extrapolated.*${limit}`));
+  else expect(text).toMatch(new RegExp(`Estimates above .*${limit}.* are extrapolated`));
 });
 
 describe('an assumption', () => {
@@ -135,7 +131,7 @@ describe('an assumption', () => {
     expect([unknown.machineMemoryBytes, unknown.order.newerMemoryBytes]).toEqual([4 * GIB, newer.machineMemoryBytes]);
     expect(newer.order.newerMemoryBytes).toBeUndefined();
     expect((await render(unknown, 'text')).replaceAll(/\s+/g, ' ')).toContain(
-      '4 GiB of memory for etcd 3.5 (2 GiB from 3.6 on)',
+      '4 GiB of memory for etcd 3.5 (2 GiB for 3.6 or later)',
     );
   });
 });
@@ -143,8 +139,8 @@ describe('an assumption', () => {
 it('prints no latency where IOPS are not the limit', async () => {
   const details = async (flags: string) => (await runCli(['plan', '--details', ...flags.split(' ')])).stdout;
   const [idle, busy] = [await details('--nodes=200 --pods=3000 --disk=gp3'), await details('--nodes=1500 --disk=gp3')];
-  expect([idle, busy].map((text) => text.includes('IOPS are not the limit'))).toEqual([true, false]);
-  expect(/IOPS vs. cost[^]*?This is computed/.exec(busy)![0]).not.toMatch(/ [12]\sms/);
+  expect([idle, busy].map((text) => text.includes('does not reduce fsync latency'))).toEqual([true, false]);
+  expect(/IOPS vs. cost[^]*?Modeled for/.exec(busy)![0]).not.toMatch(/ [12]\sms/);
 });
 
 describe('a limit that is far away', () => {

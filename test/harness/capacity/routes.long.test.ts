@@ -89,7 +89,7 @@ it('by --profile, and by its run', async () => {
 
 it('not by a run that holds neither its objects nor a known profile', async () => {
   const { stderr } = await runCli(['plan', '--run', save('run.json', serializeRun(runOf('mine', 'etcdmark run')))]);
-  expect(stderr).toContain('use --profile with its file');
+  expect(stderr).toContain('use --profile with the profile file');
 });
 
 it('more nodes, pods, objects or months never need less', async () => {

@@ -40,7 +40,7 @@ describe('a plan', () => {
 
   it('marks the recommended IOPS among its steps', async () => {
     expect(await printed('plan', '--nodes=150', '--disk=pd-balanced:20GiB', '--details')).toMatch(
-      /3,300, recommended \$15/,
+      /3,300 \(recommended\) \$15/,
     );
   });
 

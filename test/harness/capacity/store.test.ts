@@ -48,7 +48,7 @@ it('knows Kubernetes below a given prefix', async () => {
 
 it('refuses an empty etcd, and a prefix without keys', async () => {
   await expect(findStore(etcd([]))).rejects.toThrow('has no keys');
-  await expect(findStore(etcd(APISIX), '/service/')).rejects.toThrow('no keys below /service/');
+  await expect(findStore(etcd(APISIX), '/service/')).rejects.toThrow('no keys under /service/');
 });
 
 it.each([0, 2, 777, 50_000])('finds a compaction at revision %i', async (revision) => {
@@ -57,7 +57,7 @@ it.each([0, 2, 777, 50_000])('finds a compaction at revision %i', async (revisio
 
 it.each([
   [APISIX, 0, { everyS: 3600, isSeen: false }, /^$/],
-  [APISIX, 32_000, { everyS: 1800, isSeen: true }, /covers about 30 min/],
+  [APISIX, 32_000, { everyS: 1800, isSeen: true }, /retains about 30 min/],
   [['/registry/pods/a/b'], 0, undefined, /^$/],
 ])('plans the history of %j, compacted at %i, as %j', async (keys, compactedAt, expected, warning) => {
   const clock = new ManualClock();

@@ -40,7 +40,7 @@ describe('a typed --set', () => {
   it('chooses the profile, and the parameters of another are named', async () => {
     const { stdout, stderr } = await runCli(['run', '--dry-run', '--set=deployments=5', '--json'], { env });
     expect(JSON.parse(stdout)).toMatchObject({ profile: 'kubectl-apply-storm' });
-    expect(stderr).toContain('--set job-duration is left out');
+    expect(stderr).toContain('Ignoring --set job-duration');
   });
 
   it('is still refused if the profile lacks it', async () => {
