@@ -1,4 +1,4 @@
-/** Makes the stored plan from what was computed and judged. */
+/** Builds the stored plan by adding messages to the computed rulings and remedies. */
 import type { ComputedPlan, JudgedOffer } from '../judge/plan/computed.ts';
 import type { Offer, Plan } from '../results/plan.ts';
 import { fitText } from '../wording/disk-models.ts';

@@ -1,10 +1,10 @@
-/** What a volume is accepted against. */
+/** The requirements that `probe --plan` checks a volume against. */
 import { plannedSize } from '../judge/plan/chosen.ts';
 import { diskNeed, MOST_SAVED_S } from '../judge/plan/index.ts';
 import type { PlannedNeeds } from '../results/run/index.ts';
 import type { Plan } from '../results/plan.ts';
 
-/** The load at the end of the plan. Plans of earlier releases have no minimum, so theirs follows from their load. */
+/** The load and the minimum at the horizon. Plans from earlier releases have no minimum, so it is computed from their load. */
 export function plannedNeeds(plan: Plan): PlannedNeeds {
   const { order, pods, ...today } = plannedSize(plan);
   const growth = (1 + plan.growthPerMonth) ** plan.horizon.months;

@@ -1,4 +1,4 @@
-/** Gets the metrics of a kube-apiserver from a URL, through a kubeconfig or from a saved file, without holding them all in memory. */
+/** Streams kube-apiserver metrics from a URL, through a kubeconfig, or from a saved file. */
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 120_000;
 const MOST_LINE_CHARACTERS = 1 << 20;
 
 export interface ApiserverAccess {
-  /** Of the kubeconfig. */
+  /** The kubeconfig context. */
   readonly context?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -27,7 +27,7 @@ interface Scraped {
   readonly context?: string;
 }
 
-/** Keeps only the used series. */
+/** Scrapes the metrics, and keeps only the series in `used`. */
 export async function scrapeApiserver(
   target: string,
   used: UsedSeries,
@@ -94,14 +94,14 @@ async function* bodyOf({ url, tls, headers }: Apiserver, signal: AbortSignal): A
     const advice = [401, 403].includes(statusCode) ? ': use a kubeconfig with read access to /metrics' : '';
     if (statusCode !== 200) throw new Error(`the server returned HTTP ${statusCode}${advice}`);
     yield* response;
-    // An answer without a length just ends when the request is aborted.
+    // A response without a Content-Length ends without an error when the request is aborted.
     signal.throwIfAborted();
   } finally {
     request.destroy();
   }
 }
 
-/** Yields some lines at a time. The last one is what follows the last line break. */
+/** Yields batches of lines. The final line is the text after the last line break. */
 async function* linesIn(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<string[]> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let rest = '';

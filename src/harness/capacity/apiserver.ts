@@ -1,4 +1,4 @@
-/** Reads the objects of a cluster from the metrics of its kube-apiserver: counts, sizes and rates, but no object. */
+/** Reads object counts, sizes and write rates from kube-apiserver metrics, without reading any objects. */
 import { OperationError } from '../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS } from '../../common/base/input-limits.ts';
 import { type Metrics, sumOf } from '../cluster/metrics/text.ts';
@@ -9,7 +9,7 @@ import { RENEW_LEASE_S } from './cluster.ts';
 import { type Observed, type ObservedKind, withSmallKindsAddedUp } from './observed.ts';
 import { resourceName } from '../cluster/resources.ts';
 
-/** Each with its names from the newest Kubernetes to the oldest. */
+/** Metric names, from the newest Kubernetes version to the oldest. */
 const NAMES = {
   objects: ['apiserver_resource_objects', 'apiserver_storage_objects'],
   objectBytes: ['apiserver_resource_size_estimate_bytes'],
@@ -26,13 +26,13 @@ const NEEDED_LABELS = Object.fromEntries([
   ...NAMES.requests.map((name) => [name, 'operation'] as const),
 ]);
 const STARTED = 'process_start_time_seconds';
-/** Go collects garbage at least every two minutes, so this tells when a file was saved. */
+/** Go collects garbage at least every two minutes, so this metric dates a saved file. */
 const LAST_GC = 'go_memstats_last_gc_time_seconds';
-/** Source: assumed; one of two apiservers sees about half of the writes. */
+/** Assumed: one of two apiservers handles about half of the writes. */
 const LEAST_SEEN_SHARE = 0.7;
-/** Source: assumed; a shorter time is mostly the start, or a single rollout. */
+/** Assumed: a shorter uptime mostly reflects startup or a single rollout. */
 const LEAST_UP_S = 3600;
-/** In a warning. */
+/** The maximum number of resource types that a warning lists. */
 const MOST_NAMED_KINDS = 20;
 
 function samplesOf(metrics: Metrics, what: keyof typeof NAMES): NonNullable<ReturnType<Metrics['get']>> {
@@ -58,10 +58,10 @@ export async function observeApiserver(target: string, nowMs: number, access: Ap
   };
 }
 
-/** Stands among the operations for the number of objects that lists have read from etcd. */
+/** A pseudo-operation for the number of objects that list requests read from etcd. */
 export const LISTED_OBJECTS = 'listedObjects';
 
-/** How many requests kube-apiserver has sent to etcd, by kind and operation (`get`, `list`, `create`). Each page of a list is one request. */
+/** Counts kube-apiserver's requests to etcd by resource type and operation (`get`, `list`, `create`). Each page of a list is one request. */
 export async function apiserverRequests(target: string): Promise<Requests> {
   const used = { names: [...NAMES.requests, ...NAMES.objects, ...NAMES.fetched], neededLabels: NEEDED_LABELS };
   const { metrics, isSaved } = await scrapeApiserver(target, used, {});
@@ -72,7 +72,7 @@ export async function apiserverRequests(target: string): Promise<Requests> {
   return requestsIn(metrics, byKind(metrics, 'objects'));
 }
 
-/** Those that plans and profiles use. */
+/** The operations that plans and profiles use. */
 const OPERATIONS = [
   'get',
   'list',
@@ -98,7 +98,7 @@ function requestsIn(metrics: Metrics, counts: ReadonlyMap<string, number>): Requ
     // Since 1.37, this also counts the lists that the watch cache serves.
     if ((labels['storage'] ?? 'etcd') === 'etcd') add(kindIn(labels), LISTED_OBJECTS, value);
   }
-  // Up to 1.25, all custom resources have one type. Their requests are shared out by their numbers.
+  // Up to 1.25, all custom resources share one type label. Their requests are split in proportion to their object counts.
   const shared = kinds.get('unstructureds');
   const custom = [...counts].filter(([name, count]) => name.includes('.') && count > 0);
   if (shared === undefined || custom.length === 0) return kinds;
@@ -110,7 +110,7 @@ function requestsIn(metrics: Metrics, counts: ReadonlyMap<string, number>): Requ
   return kinds;
 }
 
-/** Two groups can serve the same objects, such as events. A negative number stands for a count that failed. */
+/** Two API groups can serve the same objects, such as events. A negative value means that the count failed. */
 function byKind(metrics: Metrics, what: 'objects' | 'objectBytes'): Map<string, number> {
   const kinds = new Map<string, number>();
   for (const { labels, value } of samplesOf(metrics, what)) {
@@ -119,7 +119,7 @@ function byKind(metrics: Metrics, what: 'objects' | 'objectBytes'): Map<string, 
   return kinds;
 }
 
-/** `leases` with a group, before 1.34 `leases.coordination.k8s.io`, and before 1.26 `*coordination.Lease`. */
+/** Normalizes the resource label: `leases` plus a group, `leases.coordination.k8s.io` before 1.34, or `*coordination.Lease` before 1.26. */
 function kindIn(labels: Readonly<Record<string, string>>): string {
   const label = labels['resource'] ?? labels['type'] ?? '';
   const [, goType] = /^\*.*\.(\w+?)(List)?$/.exec(label) ?? [];
@@ -133,7 +133,7 @@ function pluralOf(kind: string): string {
   return kind.endsWith('s') ? `${kind}es` : `${kind.replace(/y$/, 'ie')}s`;
 }
 
-/** Rates are means since this kube-apiserver started. Without the time of the metrics, the Leases of the nodes serve as a clock. */
+/** Rates are averages since this kube-apiserver started. If the scrape time is unknown, node Lease renewals serve as a clock. */
 export function observedInMetrics(metrics: Metrics, atMs: number | undefined): Observed {
   const counts = byKind(metrics, 'objects');
   const bytes = byKind(metrics, 'objectBytes');
@@ -152,7 +152,7 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
   }
   const renewalsPerS = Math.max(0, counts.get('nodes') ?? 0) / RENEW_LEASE_S;
   const renewedS = renewalsPerS > 0 ? (requests.get('leases')?.get('update') ?? 0) / renewalsPerS : 0;
-  // The Leases of nodes and leaders are most writes of a cluster at rest, so they must not be left out.
+  // Node and leader election Leases cause most writes in an idle cluster, so they must be included.
   if (hasOnlyCounts && !counts.has('leases')) counts.set('leases', Math.max(1, counts.get('nodes') ?? 0));
   const sinceS = hasOnlyCounts || atMs === undefined ? 0 : atMs / 1000 - started!.value;
   const knownS = sinceS > 0 ? sinceS : undefined;
@@ -169,7 +169,8 @@ export function observedInMetrics(metrics: Metrics, atMs: number | undefined): O
       count,
       valueBytes: count > 0 && total > 0 ? total / count : undefined,
       updatesPerS: perS('update'),
-      // Objects that were created once and stay are no churn. etcd itself deletes events, when their leases end.
+      // Churn is measured by deletes, which excludes objects that stay. Events are the exception, because etcd deletes them when their
+      // lease expires.
       createsPerS: perS(name === 'events' ? 'create' : 'delete'),
     };
   });

@@ -1,12 +1,12 @@
-/** How far the objects and writes of CI jobs can be off while parameters of their profile are left at their defaults. */
+/** The uncertainty in the objects and writes of CI jobs whose profile parameters are left at their defaults. */
 import type { LoadObjects } from '../results/run/index.ts';
 import type { Profile } from '../workload/index.ts';
 
 export type AssumedInput = NonNullable<LoadObjects['kinds'][number]['assumedInputs']>[number];
 
-/** What an object is to the jobs. */
+/** The role of an object in a CI job. */
 export interface JobRole {
-  /** A PipelineRun or a Workflow. Tasks, pods and events are not. */
+  /** True for a PipelineRun or a Workflow, but not for tasks, pods or events. */
   readonly isRun: boolean;
   readonly isFinished: boolean;
   readonly isEvent: boolean;
@@ -49,7 +49,7 @@ const OF_PIPELINES: Readonly<Record<string, Parameter>> = {
   },
 };
 
-/** The parameters of the jobs that the user has not set, by their names in the profile. */
+/** The job parameters that the user has not set, with their names in the profile. */
 export function assumedParameters({ parameters = {}, set, pipelines }: Profile): [string, Parameter][] {
   // Without any --set, the profile's sources do not use its parameters.
   if (set === undefined && pipelines === undefined) return [];

@@ -1,4 +1,4 @@
-/** Whether a plan depends on object sizes that nobody measured. */
+/** Detects whether a plan depends on unmeasured object sizes. */
 import type { ClusterNeeds, Estimate, KindNeeds, Needs, Plan } from '../results/plan.ts';
 import { sum } from '../results/stats/index.ts';
 import type { Cluster } from './cluster.ts';

@@ -1,4 +1,4 @@
-/** Refuses a plan far beyond any etcd, before anything is simulated. Such figures are mistakes, such as growth of a year given for a month. */
+/** Rejects implausibly large plans before any simulation. Such inputs are mistakes, such as a yearly growth rate given as a monthly one. */
 import { UsageError } from '../../common/base/errors.ts';
 import { assertWithin, INPUT_LIMITS, limitText } from '../../common/base/input-limits.ts';
 import { formatShare } from '../results/run/index.ts';

@@ -1,4 +1,4 @@
-/** What a plan is made for: the objects of a cluster, how often they are written, and how its etcd is set up. */
+/** The cluster model of a plan: its objects, their write rates, and its etcd configuration. */
 import { assumed, type Figure, type Input, measured, type Read } from './estimate.ts';
 import type { PresentDatabase } from '../judge/index.ts';
 import { defaultSnapshotCount, isBefore36 } from '../judge/wal.ts';
@@ -6,35 +6,35 @@ import type { LoadObjects, Settings } from '../results/run/index.ts';
 import type { Contents, Plan } from '../results/plan.ts';
 import { PODS_PER_NODE } from '../workload/index.ts';
 
-/** A number that depends on figures. It reads them through `read`, so that an estimate can vary them. */
+/** A number computed from figures. It reads them through `read`, so that an estimate can vary them. */
 export type Quantity = (read: Read) => number;
 
-/** One kind of object in etcd. */
+/** One resource type in etcd. */
 export interface ObjectKind {
   /** The resource as kubectl names it: `pods`. */
   readonly name: string;
-  /** Objects at the same time. */
+  /** The number of objects that exist at any time. */
   readonly count: Quantity;
-  /** Bytes of a value, on average. */
+  /** The mean value size. */
   readonly valueBytes: Quantity;
-  /** How much the sizes differ: the standard deviation of their logarithm. Undefined: all have about the same size. */
+  /** The standard deviation of the logarithm of the sizes. Undefined if all objects have about the same size. */
   readonly sizeSigma?: number | undefined;
-  /** Bytes of a key, if they are known. */
+  /** The key size, if known. */
   readonly keyBytes?: number;
   readonly updatesPerS: Quantity;
-  /** Objects created per second. As many are deleted, but for `keptShare` of them. */
+  /** Objects created per second. All except `keptShare` of them are deleted again. */
   readonly createsPerS: Quantity;
   readonly keptShare?: number | undefined;
-  /** How many times larger than the usual value a written one is. A few large objects can have most of the writes. */
+  /** The mean size of written values relative to `valueBytes`. A few large objects can receive most of the writes. */
   readonly writeFactor?: number | undefined;
-  /** What the count and the writes grow with. */
+  /** The dimension that the count and the write rates scale with. */
   readonly growsWith: 'nodes' | 'pods' | 'jobs' | 'load' | 'nothing';
-  /** Objects of jobs that have ended. However large `count` is, no more than `most` stay. */
+  /** Marks objects of finished jobs. At most `most` of them are retained, regardless of `count`. */
   readonly isFinished?: boolean | undefined;
   readonly most?: number | undefined;
-  /** The kind in a cluster of another size, if it does not simply grow in proportion. */
+  /** Returns this resource type at another cluster size, if it does not scale proportionally. */
   readonly at?: (nodes: number, pods: number) => ObjectKind;
-  /** Bytes of pages per byte of content, if the kind is not in the mix of its cluster. */
+  /** Page bytes per content byte, if this resource type is not in the cluster's `mix`. */
   readonly pageFactor?: number;
 }
 
@@ -45,17 +45,17 @@ export interface Cluster {
   readonly pods: number;
   readonly kinds: readonly ObjectKind[];
   readonly members: number;
-  /** kube-apiserver compacts the history this often, to the revision of this time ago. */
+  /** kube-apiserver's compaction interval. Each compaction keeps one interval of history. */
   readonly compactEveryS: number;
   /** `compactEveryS` was measured, and not stated or assumed. */
   readonly isCompactionMeasured?: boolean | undefined;
   /** Nothing is known to compact the history. `compactEveryS` is then the auto-compaction retention to set. */
   readonly isUncompacted?: boolean | undefined;
-  /** How fast a run has filled the file. */
+  /** The database growth measured during a run. */
   readonly measuredGrowth?: Readonly<Record<'usedBytes' | 'growthBytesPerS', number>> | undefined;
-  /** The objects come on top of the user's real database. */
+  /** The objects are in addition to the user's real database. */
   readonly hasRealDatabase?: boolean;
-  /** False if another program uses this etcd. */
+  /** False if another application uses this etcd. */
   readonly hasKubernetes?: boolean;
   /** kube-apiserver's --event-ttl, if it was given or assumed. */
   readonly eventTtlS?: number | undefined;
@@ -63,42 +63,42 @@ export interface Cluster {
   readonly version?: string | undefined;
   /** etcd's --snapshot-catchup-entries, if it is not the default. */
   readonly catchUpEntries?: number;
-  /** What is known of the settings of an etcd that exists. */
+  /** The known settings of an existing etcd. */
   readonly settings?: Settings;
-  /** The highest known rate of writes, as a multiple of the usual one. */
+  /** The peak write rate as a multiple of the average. */
   readonly burstFactor?: number | undefined;
-  /** The file that holds these objects, and whether their own sizes were measured too. */
+  /** The measured file size, and whether the object sizes were measured too. */
   readonly measured?:
     { readonly fileBytes: number; readonly hasSizes: boolean; readonly isGiven?: boolean } | undefined;
-  /** Corrects the estimate of the objects and their history. */
+  /** A correction factor for the estimate of live data and history. */
   readonly sizeFactor?: Quantity;
-  /** What the emptier pages of a small cluster add, whatever its size. */
+  /** A constant allowance for the sparser pages of a small cluster. */
   readonly sparseBytes?: number;
-  /** What the file holds besides them. */
+  /** Space in the file that the objects and their history do not account for. */
   readonly otherBytes?: number;
-  /** The part of `otherBytes` that may be objects, and how many times as many there would be by now. */
+  /** The part of `otherBytes` that may be objects, and the factor by which those would have grown. */
   readonly unexplained?: { readonly bytes: number; readonly factor: number };
-  /** What the file was seen to hold. */
+  /** The observed breakdown of the file. */
   readonly contents?: Contents | undefined;
   readonly jobs?: LoadObjects['jobs'];
   readonly leftOut?: Plan['leftOut'];
-  /** The kinds that decide the use of pages and the mean size of a write; by default `kinds`. */
+  /** The resource types that determine the page overhead and the mean write size. Defaults to `kinds`. */
   readonly mix?: readonly ObjectKind[];
   readonly inputs?: readonly Input[];
   readonly ratesOrigin?: Input['origin'];
   readonly warnings?: readonly string[] | undefined;
-  /** How long a sync of the write-ahead log takes, if it was measured. */
+  /** The WAL fsync latency, if measured. */
   readonly syncMs?: Figure;
-  /** The objects were written quickly one after the other, as a restore does, and fill their pages. */
+  /** The objects were written in bulk, as by a restore, so their pages are full. */
   readonly isPacked?: boolean;
 }
 
-/** etcd 3.6 and newer. Source: etcd, --snapshot-catchup-entries. */
+/** Raft log entries that etcd 3.6 and later keep in memory. Source: etcd, --snapshot-catchup-entries. */
 const LOG_ENTRIES = 5_000;
 /** Sources: kube-apiserver, --etcd-compaction-interval and --event-ttl; kubelet, nodeLeaseDurationSeconds. */
 export const COMPACT_EVERY_S = 300;
 export const EVENT_TTL_S = 3600;
-/** Source: etcd's guide to maintenance. Assumed for an etcd without Kubernetes until more is known. */
+/** The retention assumed for an etcd without Kubernetes. Source: etcd's maintenance guide. */
 export const UNKNOWN_RETENTION_S = 3600;
 export const RENEW_LEASE_S = 10;
 export const NODE_LEASES = 'kube-node-lease';
@@ -120,10 +120,10 @@ export function isLoad({ growsWith }: ObjectKind): boolean {
   return growsWith === 'jobs' || growsWith === 'load';
 }
 
-/** What is left out stays as it is. */
+/** A cluster size. Omitted dimensions stay unchanged. */
 export type Size = Readonly<Partial<Record<'nodes' | 'pods' | 'jobs', number | undefined>>>;
 
-/** The same cluster in another size. `restFactor` multiplies what has no such number: other loads, and the rest of a measured file. */
+/** Resizes a cluster. `restFactor` scales everything without a count of its own: other workloads, and unaccounted space in a measured file. */
 export function resized(cluster: Cluster, size: Size, restFactor = 1): Cluster {
   const { nodes = cluster.nodes, pods = cluster.pods, jobs: atOnce = cluster.jobs?.atOnce ?? 0 } = size;
   const ratio = (to: number, from = 0): number => (from === 0 ? restFactor : to / from);
@@ -148,7 +148,7 @@ export function resized(cluster: Cluster, size: Size, restFactor = 1): Cluster {
       createsPerS: times(kind.createsPerS),
     };
   });
-  // A file that is smaller than its estimate may just be new, so what is added to it counts in full.
+  // A file that is smaller than estimated may just be new, so added objects count in full.
   const { sizeFactor: present = () => 1 } = cluster;
   const growth = Math.max(1, factors.nodes, factors.pods, factors.jobs);
   const sizeFactor: Quantity = (read) => {
@@ -173,13 +173,13 @@ export function resized(cluster: Cluster, size: Size, restFactor = 1): Cluster {
   };
 }
 
-/** With time, everything grows: nodes, pods, jobs and other loads. */
+/** Scales nodes, pods, jobs and other workloads alike, as growth over time does. */
 export function grown(cluster: Cluster, factor: number): Cluster {
   const { nodes, pods, jobs } = cluster;
   return resized(cluster, { nodes: factor * nodes, pods: factor * pods, jobs: jobs && factor * jobs.atOnce }, factor);
 }
 
-/** More nodes and pods under the same loads. A load without a cluster, or an etcd without nodes, can only grow as a whole. */
+/** Scales nodes and pods, but not the workloads. A workload without a cluster, or an etcd without nodes, is scaled as a whole. */
 export function scaled(cluster: Cluster, factor: number): Cluster {
   const { nodes, pods } = cluster;
   return nodes === 0 || isOnlyLoad(cluster)
@@ -241,15 +241,15 @@ const writesOfOthers = assumed(
   `status updates of pod owners; ${UNPUBLISHED}`,
 );
 
-/** A few writes per commit leave pages emptier than the usual mix does. Source: pages.ts, for 1 to 100 nodes. */
+/** With few writes per commit, pages are sparser than in the typical mix. Source: pages.ts, for 1 to 100 nodes. */
 const SPARSE_PAGES_BYTES = 1.4e6;
 
 const MIX_SIZE = { nodes: 100, pods: 100 * PODS_PER_NODE };
 export const USUAL_MIX = usualObjects({ ...MIX_SIZE, eventTtlS: EVENT_TTL_S });
 
-/** A cluster of which only the numbers of nodes and pods are known. */
+/** Models a typical cluster from its node and pod counts alone. */
 export function usualCluster(sizes: ClusterSizes): Omit<Cluster, 'members' | 'compactEveryS'> {
-  // One mix for all sizes: the noise of the simulation would let a larger cluster need less.
+  // All sizes use the same mix. Otherwise, simulation noise could make a larger cluster need less space.
   const isUsual = sizes.podsPerS === undefined && sizes.eventTtlS === EVENT_TTL_S;
   const mix = isUsual ? USUAL_MIX : usualObjects({ ...sizes, ...MIX_SIZE });
   const kinds = usualObjects(sizes).map((kind, i): ObjectKind => ({

@@ -26,7 +26,7 @@ export function compactionTarget(value: Uint8Array): number {
   return /^\d{1,15}$/.test(text) ? Number(text) : 0;
 }
 
-/** `renewals` has the number of writes of each masterlease within some time. Undefined if they are too few to tell that time. */
+/** Converts the write counts of the masterleases into the elapsed time. Undefined if there are too few writes. */
 export function timeOfRenewalsS(renewals: readonly number[]): number | undefined {
   const most = largest(renewals, 0);
   return most >= MIN_RENEWALS ? most * MASTERLEASE_PERIOD_S : undefined;

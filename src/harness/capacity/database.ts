@@ -20,13 +20,13 @@ import type { PresentDatabase } from '../judge/index.ts';
 import { httpGet, startTarget } from '../cluster/index.ts';
 
 const OBJECTS_PER_PLACE = 10;
-/** Places among the keys of a kind where objects are read, unless the caller wants more. */
+/** The default number of key positions to sample per resource type. */
 const PLACES = 5;
-/** Every kubelet renews its Lease in this time. */
+/** Long enough for every kubelet to renew its Lease once. */
 const WATCH_S = 10;
-/** A busy etcd is watched only until it has sent this much. */
+/** The watch stops early after receiving this much data. */
 const MOST_WATCHED_BYTES = 32 * 2 ** 20;
-/** Source: assumed; fewer revisions than this share may just have missed the start or the end of the watch. */
+/** Assumed: a smaller share of unseen revisions may just have fallen outside the watch. */
 const LEAST_UNSEEN_SHARE = 0.2;
 
 type Control = Pick<ControlClient, 'range' | 'watch'>;
@@ -34,12 +34,12 @@ type Control = Pick<ControlClient, 'range' | 'watch'>;
 interface Reading {
   readonly places?: number;
   readonly store?: Store;
-  /** With it, the result also tells what fills the file. */
+  /** If set, the result includes a breakdown of the file's contents. */
   readonly file?: FileUse | undefined;
   readonly compactEveryS?: number | undefined;
 }
 
-/** Counts the objects of a running etcd, reads up to 50 of each kind, and watches how often each kind is written. */
+/** Counts the objects in a running etcd, samples up to 50 per resource type, and measures write rates with a watch. */
 export async function observeEtcd(control: Control, clock: Clock, reading: Reading = {}): Promise<Observed> {
   const { places = PLACES, store = await findStore(control), file } = reading;
   const { root, isKubernetes } = store;
@@ -62,7 +62,7 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Readi
       valueBytes: (lengths.length > 0 ? sum(lengths) / lengths.length : bytes / (update + create)) || undefined,
       writeBytes: bytes / (update + create) || undefined,
       lengths,
-      // A kubelet reports its node only every few minutes, so the watch of a small cluster misses that.
+      // A kubelet updates its node only every few minutes, so a short watch of a small cluster can miss it.
       updatesPerS: name === 'nodes' && update === 0 && isKubernetes ? undefined : update / watchedS,
       createsPerS: create / watchedS,
     };
@@ -85,7 +85,7 @@ export async function observeEtcd(control: Control, clock: Clock, reading: Readi
 interface Watched {
   readonly writes: ReadonlyMap<string, Record<'create' | 'update' | 'delete' | 'bytes', number>>;
   readonly watchedS: number;
-  /** The revision at the start, and by how much it grew. */
+  /** The revision at the start of the watch, and the number of revisions added during it. */
   readonly first: number;
   readonly revisions: number;
 }
@@ -107,14 +107,14 @@ async function countWrites(control: Control, clock: Clock, store: Store, tally: 
   }
   const watchedS = Math.max(1, clock.nowMs() - startMs) / 1000;
   const revisions = (await revisionOf(control, store.root)) - first;
-  // Writes below another prefix load the same disk.
+  // Writes under other prefixes go to the same disk.
   if (revisions - seen > Math.max(1, LEAST_UNSEEN_SHARE * revisions)) of(OTHER_KIND).update += revisions - seen;
   return { writes, watchedS, first, revisions };
 }
 
 const METRICS_TIMEOUT_MS = 5_000;
 
-/** The largest file and quota among the endpoints. The quota stays unknown unless the metrics of all of them tell it. */
+/** The largest file size and quota among the endpoints. The quota is unknown unless every endpoint's metrics report it. */
 export async function presentDatabase(
   control: Pick<ControlClient, 'status'>,
   connection: ControlOptions,
@@ -144,10 +144,7 @@ async function revisionOf(control: Pick<ControlClient, 'range'>, root: string): 
   return header?.revision ?? 0;
 }
 
-/**
- * Reads a few objects in each namespace, because those of one namespace resemble each other. If there are few namespaces, it reads more in
- * each.
- */
+/** Samples a few objects per namespace, because objects in one namespace are similar. With few namespaces, samples more from each. */
 async function* someObjects(
   control: Pick<ControlClient, 'range'>,
   kind: Kind,

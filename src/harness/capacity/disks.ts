@@ -1,4 +1,4 @@
-/** Each disk as the user has it, or as it would be ordered for a load, with its price. */
+/** Sizes, prices and judges each candidate disk. */
 import {
   findDiskModel,
   flatLimit,
@@ -26,18 +26,18 @@ import {
 import type { WriteLoad } from '../judge/plan/load.ts';
 import { firstTrue } from '../results/stats/index.ts';
 
-/** `given` is what its name fixes, as in `gp3:100GiB`. Only a disk that was named has it. */
+/** `given` holds the values fixed by the disk's name, as in `gp3:100GiB`. It is set only for disks that the user named. */
 export type Candidate = DiskModel & { readonly given?: Partial<Volume> };
 
-/** A disk with a size, and with the limits of that volume. */
+/** A candidate disk with a concrete size and limits. */
 export type Sized = Candidate & { readonly sized: Volume };
 
 const GIB = 2 ** 30;
 
 export interface Demand {
-  /** The load of a cluster that is that many times as large as today's. */
+  /** The write load of the cluster scaled by `factor`. */
   readonly resizedWrites: (factor: number) => WriteLoad;
-  /** At the end of the plan. */
+  /** The load at the horizon. */
   readonly load: DiskLoad;
   readonly members: number;
   readonly prices: PriceList;
@@ -48,7 +48,10 @@ function productOfDisk({ name, confidence }: DiskModel): ReturnType<typeof produ
   return productOf(confidence === 'measured' ? '' : name);
 }
 
-/** Whether a disk that is named alone is one volume, and not a kind of disks or a product without a default. No limit helps one that is too slow. */
+/**
+ * Whether a single --disk describes an existing volume, rather than a drive class or a product without default performance. A disk that is
+ * too slow does not count, because no upgrade would help.
+ */
 export function isVolume(disk: Candidate): boolean {
   if (judgeModel(disk).verdict === 'fail') return false;
   if (disk.confidence === 'measured') return true;
@@ -57,7 +60,7 @@ export function isVolume(disk: Candidate): boolean {
   return disk.given !== undefined && (hasDefault || Object.keys(disk.given).length > 0);
 }
 
-/** A volume has what its name says, and otherwise the default. A product gets what is recommended. */
+/** Sizes a disk. An existing volume has the values in its name, or else the defaults. A product gets the recommended values. */
 export function sizedFor(disk: Candidate, load: DiskLoad, isPresent: boolean): Sized {
   const need = diskNeed(load, disk.savedS);
   const sizeGiB = (disk.volume?.sizeBytes ?? need.sizeBytes) / GIB;
@@ -73,7 +76,7 @@ function withVolume(disk: Candidate, sized: Volume): Sized {
   return { ...disk, sized, limits: [flatLimit('writes', sized.iops), flatLimit('bytes', sized.mibPerS * 2 ** 20)] };
 }
 
-/** The smallest volume of this type that has that much. Undefined for a disk whose limits cannot be ordered. */
+/** The smallest volume of this type that provides `wanted`. Undefined if the disk's limits cannot be provisioned. */
 export function orderable(disk: Sized, wanted: Volume): Sized | undefined {
   const { product, type } = productOfDisk(disk);
   if (type === undefined) return undefined;
@@ -84,7 +87,7 @@ export function orderable(disk: Sized, wanted: Volume): Sized | undefined {
   return { ...withVolume(disk, { sizeGiB, iops, mibPerS }), name: volumeName(product, type, told) };
 }
 
-/** What it has is never lowered. */
+/** Upgrades a volume to the recommendation, without lowering any of its values. */
 export function raised(disk: Sized, load: DiskLoad): Sized | undefined {
   const { sizeBytes, iops, mibPerS } = diskNeed(load, disk.savedS);
   const { sized } = disk;
@@ -96,10 +99,10 @@ export function raised(disk: Sized, load: DiskLoad): Sized | undefined {
   });
 }
 
-/** Source: AWS, limits of gp2. From this size on, it gets no faster. */
+/** Source: AWS, gp2 limits. Larger volumes are no faster. */
 const FASTEST_GP2_GIB = 5_334;
 
-/** Its speed follows from its size, and so does whether its burst credits last. Undefined if no size is enough. */
+/** The smallest sufficient gp2 volume, if any. Its size determines both its performance and whether its burst credits last. */
 function enlargedGp2(fromGiB: number, load: DiskLoad): Sized | undefined {
   const volumeOf = (tens: number): Sized => sizedFor(findDiskModel(`gp2:${10 * tens}GiB`), load, true);
   const isEnough = (tens: number): boolean => shortfalls(volumeOf(tens), load, 10 * tens * GIB).length === 0;
@@ -107,7 +110,7 @@ function enlargedGp2(fromGiB: number, load: DiskLoad): Sized | undefined {
   return fromGiB < FASTEST_GP2_GIB && isEnough(tens) ? volumeOf(tens) : undefined;
 }
 
-/** For all members. A disk without limits is charged for `instead`. */
+/** The monthly price for all members. A disk without known limits is priced at the performance in `instead`. */
 export function priceOf(disk: Sized, instead: Speed, { members, prices }: Demand): number | null {
   const { product, type } = productOfDisk(disk);
   const price = prices.disks[disk.name] ?? prices.disks[product];
@@ -128,7 +131,7 @@ export function offerOf(disk: Sized, demand: Demand): JudgedOffer {
   const need = diskNeed(demand.load, savedS);
   return {
     name,
-    // The title of a model names the size and IOPS that a run simulates.
+    // Drop the size and IOPS from the title, because they describe the volume that a run simulates.
     title: type ? disk.title.split(',')[0]! : disk.title,
     confidence,
     sources,

@@ -1,27 +1,27 @@
-/** Figures that are known only roughly, and estimates that are computed from them. */
+/** Uncertain inputs, and the estimates computed from them. */
 import type { Estimate, Plan } from '../results/plan.ts';
 
 export type Input = Plan['inputs'][number];
 export type Origin = Input['origin'];
 
-/** One input: how large it probably is, and where it comes from. */
+/** An input with its likely value, range and source. */
 export interface Figure {
-  /** What it is, for the reasons of an estimate: `size of a pod`. */
+  /** The name shown in an estimate's reasons, such as `pod size`. */
   readonly name: string;
   readonly value: number;
-  /** The true figure lies between `low` and `high` nine times out of ten. */
+  /** `low` and `high` are a 90% interval. */
   readonly low: number;
   readonly high: number;
   readonly source: string;
   readonly origin: Origin;
 }
 
-/** Reads the number of a figure. A model reads every input through it, so that inputs can be varied one at a time. */
+/** Returns a figure's value. Models read all inputs through this function, so that inputs can be varied one at a time. */
 export type Read = (figure: Figure) => number;
 
 export const readValue: Read = ({ value }) => value;
 
-/** `spread` 1.2: the true figure may be 1.2 times larger or smaller. */
+/** A `spread` of 1.2 means that the true value may be 1.2 times larger or smaller. */
 export function measured(name: string, value: number, source: string, spread = 1): Figure {
   return { name, value, low: value / spread, high: value * spread, source, origin: 'measured' };
 }
@@ -30,13 +30,13 @@ export function assumed(name: string, [low, value, high]: readonly [number, numb
   return { name, value, low, high, source, origin: 'assumed' };
 }
 
-/** Reasons that change an estimate by less than this are not named. */
+/** Inputs that change an estimate by less than this are not listed as reasons. */
 const LEAST_EFFECT = 0.02;
 const MOST_REASONS = 3;
 
 /**
- * Evaluates `model` with the value of every input, then with the low and the high end of each one alone. The deviations are
- * independent, so their squares are added; they are relative ones, because inputs multiply. `onInput` gets those that move it, the strongest first.
+ * Evaluates `model` at the likely value of every input, then at the low and high end of each input in turn. The deviations are independent
+ * and multiplicative, so their logarithms are added in quadrature. `onInput` receives the significant inputs, largest effect first.
  */
 export function estimate(model: (read: Read) => number, onInput?: (figure: Figure) => void): Estimate {
   const inputs = new Set<Figure>();

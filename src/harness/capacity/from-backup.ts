@@ -19,16 +19,16 @@ import { firstDirectory, hasKnownKinds, kindOfKey, MOST_KINDS, NO_KEYS, retentio
 const NO_RATES =
   'Write rates cannot be derived from a backup without Kubernetes data. Use --endpoints to measure them.';
 const UNKNOWN_AGE = `The age of the history in this backup is unknown, so the write rates assume a compaction every ${formatSeconds(COMPACT_EVERY_S)}. Set --compaction-interval if yours differs.`;
-/** The minimum. An unmeasured history covers one to two compaction intervals. */
+/** The minimum uncertainty of the rates, because an unmeasured history covers one to two compaction intervals. */
 const RATE_SPREAD = 1.35;
 /** Assumed: the interval is between 1 and 25 min. */
 const UNKNOWN_AGE_RATE_SPREAD = 5;
-/** A kind with a hundredth of the file gets some dozens of them. */
+/** The number of values to parse for their writers. A resource type with 1% of the file gets a few dozen. */
 const VALUES_READ_FOR_WRITERS = 5_000;
 const REVISIONS_PER_REPORT = 5_000;
 const NO_WRITES = { updates: 0, creates: 0, bytes: 0 };
 
-/** An empty root stands for keys that have no kinds. */
+/** Finds the key prefix. An empty root means that the keys have no resource types. */
 function storedRoot(bolt: BoltReader, given: string | undefined): Pick<Store, 'root' | 'isKubernetes'> {
   let root = given;
   const names = new Set<string>();
@@ -68,7 +68,7 @@ export function observeBackup(
     readBytes += kv.length;
     if (++revisionsRead % REVISIONS_PER_REPORT === 0) onRead?.(readBytes / inUseBytes);
     const [key, value] = [keyOf(kv), isTombstone ? undefined : valueOf(kv)];
-    // etcdutl marks a revision without a key, with --bump-revision.
+    // etcdutl --bump-revision writes a revision without a key.
     if (key === '') continue;
     hasPrefix ||= key.startsWith(keyPrefix!);
     const kind = tally.add(key, value);
@@ -83,7 +83,7 @@ export function observeBackup(
   if (!hasPrefix) throw new OperationError(`the backup has no keys under ${keyPrefix}: check --etcd-prefix`);
   const { isKubernetes } = store;
   const { retention, warnings } = retentionOf(compactedAt === 0 ? undefined : Infinity);
-  // Only kube-apiserver's compactions tell how old the history is.
+  // The age of the history is known only if kube-apiserver compacts it.
   const hasHistory = isKubernetes && compactedAt > 0;
   const measuredS = hasHistory ? timeOfRenewalsS([...renewals.values()]) : undefined;
   const compactEveryS = statedEveryS ?? COMPACT_EVERY_S;

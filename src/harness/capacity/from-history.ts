@@ -1,4 +1,4 @@
-/** What the history of an etcd in Prometheus tells a plan: its size, its growth, and its usual and highest rates. */
+/** Derives database size, growth, and average and peak write rates from Prometheus data. */
 import { OperationError } from '../../common/base/errors.ts';
 import type { History } from '../cluster/metrics/history.ts';
 import type { ValueName } from '../cluster/metrics/names.ts';
@@ -11,7 +11,7 @@ import type { Observed } from './observed.ts';
 
 const DAY_MS = 86_400_000;
 const DAYS_PER_MONTH = 365.25 / 12;
-/** Source: assumed; in less than a week, the rhythm of working days looks like growth. */
+/** Assumed: with less than a week of data, the weekday cycle looks like growth. */
 const LEAST_DAYS = 7;
 
 export interface Trend {
@@ -30,7 +30,7 @@ export interface Trend {
 export function trendOf({ members, stepS, warnings }: History): Trend {
   const readings = members.flatMap((member) => member.readings).sort((a, b) => a.atMs - b.atMs);
   const endMs = readings.at(-1)?.atMs ?? 0;
-  // A member that was replaced tells nothing about today.
+  // Ignore members that have since been replaced.
   const latest = members
     .flatMap((member) => member.readings.slice(-1))
     .filter(({ atMs }) => endMs - atMs <= Math.max(300, 2 * stepS) * 1000);
@@ -69,7 +69,7 @@ interface Step {
   readonly bytes: number;
 }
 
-/** The applied proposals are an index of the log. At a start it jumps from zero to that of the cluster, which is no load. */
+/** The applied proposals metric is a log index. On startup it jumps from zero to the cluster's index, which must not count as writes. */
 function stepsOf(readings: readonly Reading[]): Step[] {
   return readings.slice(1).flatMap((after, i) => {
     const [from = 0, to = 0] = [readings[i]!, after].map(({ values }) => values.proposalsApplied);
@@ -79,8 +79,8 @@ function stepsOf(readings: readonly Reading[]): Step[] {
 }
 
 /**
- * From the highest use of each day, which neither compactions nor defragmentations change. The median of the slopes between all days
- * (Theil and Sen) ignores a single incident. A database that shrinks is planned as it is.
+ * Fits growth to each day's peak usage, which compaction and defragmentation do not affect. The Theil-Sen estimator (the median slope
+ * between all pairs of days) ignores single incidents. A shrinking database counts as zero growth.
  */
 function growthOf(readings: readonly Reading[], endMs: number): number | undefined {
   const highest = new Map<number, number>();
@@ -98,7 +98,7 @@ function growthOf(readings: readonly Reading[], endMs: number): number | undefin
   return Math.max(0, Math.expm1(DAYS_PER_MONTH * slopes[slopes.length >> 1]!));
 }
 
-/** The metrics of etcd know no kinds. Another source can supply them; its rates are then scaled to the measured ones. */
+/** etcd's metrics have no resource types. If another source supplies them, its rates are scaled to match the measured total. */
 export function withTrend(observed: Observed | undefined, trend: Trend): Observed {
   const { source, writesPerS, present } = trend;
   const known = observed?.kinds ?? [];
@@ -110,7 +110,7 @@ export function withTrend(observed: Observed | undefined, trend: Trend): Observe
         ...known.map((kind) => ({ ...kind, updatesPerS: 0, createsPerS: 0 })),
         { ...keys, updatesPerS: writesPerS, createsPerS: 0 },
       ];
-  // Each creation is followed by a deletion, but an expiring event is no proposal.
+  // Each create is followed by a delete, except for events, whose expiry is not a proposal.
   const seenPerS = sum(
     kinds,
     ({ name, updatesPerS = 0, createsPerS = 0 }) => updatesPerS + (name === EVENTS ? 1 : 2) * createsPerS,

@@ -1,4 +1,4 @@
-/** The objects and writes of a workload profile, if its load goes on. */
+/** Derives the objects and write rates of a workload profile that runs continuously. */
 import { UsageError } from '../../common/base/errors.ts';
 import { formatSeconds, type LoadObjects } from '../results/run/index.ts';
 import {
@@ -22,23 +22,23 @@ import { type Observed, sampledRateSpread } from './observed.ts';
 import { isUsualResource, resourceOfPath } from '../cluster/resources.ts';
 import { NO_COMPACTION } from './store.ts';
 
-/** Objects whose sizes are averaged. */
+/** The number of object sizes to sample for the mean. */
 const SIZES = 4_000;
-/** Writes of a Job besides its creation and its deletion. Source: the model `pod`. */
+/** Updates per Job, excluding its creation and deletion. Source: the `pod` model. */
 const WRITES_OF_JOB = 4;
 
 /**
- * How many times larger than assumed the objects of a pipeline can be. Published runs have from 3 kB to over 1 MB. Tekton's pods were
- * measured from 9 to 56 kB, around a default of 17 kB.
+ * The factor by which pipeline objects can exceed their assumed size. Published runs range from 3 kB to over 1 MB. Tekton's pods were
+ * measured at 9 to 56 kB, around a default of 17 kB.
  */
 const ASSUMED_SIZE_SPREAD = { customResource: 10, pod: 4 };
 
-/** What one operation does to one kind of object. */
+/** The effect of one operation on one object type. */
 interface Effect {
   readonly object: string | undefined;
   readonly updates?: number;
   readonly creates?: number;
-  /** Of an object that it adds. Infinity if nothing deletes it. */
+  /** The lifetime of a created object. Infinity if it is never deleted. */
   readonly lifeMs?: number;
 }
 
@@ -124,7 +124,7 @@ function isKubernetesResource(name: string): boolean {
   return isUsualResource(name) || name === 'secrets' || name === NODE_LEASES || name.includes('.');
 }
 
-/** The models `mixed` and `lease` send what applications do, whatever their keys are called. */
+/** Whether the profile models Kubernetes. `mixed` and `lease` sources model other applications, regardless of their key names. */
 function standsForKubernetes({ sources, objects, usualObjects }: Profile): boolean {
   const isOfApplication = (object: string): boolean => {
     const users = sources.filter((source) => 'object' in source && source.object === object);
@@ -142,7 +142,7 @@ interface ObjectsOptions {
   readonly compactEveryS?: number | undefined;
   /** Replaces the TTL of the profile's events. */
   readonly eventTtlS?: number | undefined;
-  /** The rate that a run reached, for sources that have none of their own. */
+  /** The rate that a run achieved, used for sources without a fixed rate. */
   readonly reachedPerS?: number;
 }
 
@@ -166,7 +166,7 @@ export function objectsOf(profile: Profile, options: ObjectsOptions): LoadObject
         object,
         updates: perS * updates,
         creates: perS * creates,
-        // Only the events of one rollout are counted, however long they stay.
+        // Only the events of one rollout are counted, regardless of their TTL.
         lifeMs: source.model === 'rollout' ? lifeMs : (statedLifeMs(object) ?? lifeMs),
       }));
     });
@@ -180,10 +180,10 @@ export function objectsOf(profile: Profile, options: ObjectsOptions): LoadObject
     const added = sum(
       effects.map(({ creates, lifeMs }) => (creates * (lifeMs === Infinity ? measuredMs(profile) : lifeMs)) / 1000),
     );
-    // Objects that exist at the start, such as the events of a learned profile, give way to those of the load.
+    // With a stated TTL, the workload's events replace the preloaded ones, such as those of a learned profile.
     const stored = learned?.stored[name];
     const count = added > 0 && statedLifeMs(name) !== undefined ? added : Math.max(stored?.count ?? kind.count, added);
-    // Objects grow with each write: take the middle of their life, or of the history.
+    // Objects grow with each write, so use their size halfway through their lifetime or the history.
     const writes = createsPerS > 0 ? updatesPerS / createsPerS / 2 : (compactEveryS * updatesPerS) / Math.max(1, count);
     const kept = keptOf(
       sum(effects, ({ creates, lifeMs }) => (lifeMs === Infinity ? creates : 0)),
@@ -229,7 +229,7 @@ function keptOf(keptPerS: number, createsPerS: number): Pick<Kinds[number], 'isK
   return { isKept: keptPerS > 0, ...(keptPerS > 0 && keptPerS < createsPerS && { keptShare: keptPerS / createsPerS }) };
 }
 
-/** `kinds` are by the names of the profile's objects. */
+/** `kinds` is keyed by the profile's object names. */
 function partsOf(
   profile: Profile,
   kinds: ReadonlyMap<string, Kinds[number]>,
@@ -268,7 +268,7 @@ function partsOf(
   return { parts, ...(jobs && { jobs }), ...(usual && { usualCluster: cluster }) };
 }
 
-/** A run stores one row for each resource, but the pods of jobs and those of the cluster beneath them are two kinds of objects. */
+/** Merges object types by resource, such as job pods and cluster pods, because a run stores one row per resource type. */
 function byResource(kinds: Kinds, compactEveryS: number): Kinds {
   const storedOf = (kind: Kinds[number]): number => kind.count + compactEveryS * (kind.updatesPerS + kind.createsPerS);
   return [...new Set(kinds.map(({ name }) => name))].map((name) => {
@@ -324,7 +324,7 @@ function effectsOf(source: Source): Effect[] {
     case 'jobs':
       return effectsOf(asPods(source));
     case 'rollout':
-      // The objects that it creates are counted for one rollout.
+      // Created objects are counted for one rollout.
       return ROLLOUT_RESOURCES.map((resource) => {
         const { created, existing, writes } = rolloutOf(source).counts[resource];
         const updates = writes - created - (resource === 'pods' ? existing : 0);
@@ -361,7 +361,7 @@ function arrivalsPerS({ arrivals }: Source): number {
   return (1000 * arrivals.offsets.length) / (arrivals.every ?? Math.max(1000, arrivals.offsets.at(-1) ?? 0));
 }
 
-/** The levels of the phases multiply the rates. */
+/** The average and peak rate multipliers of the profile's phases. */
 function levelsOf(profile: Profile): { usual: number; highest: number } {
   const active = profile.phases.flatMap((phase) => {
     if (phase.kind === 'pause') return [];
@@ -369,7 +369,7 @@ function levelsOf(profile: Profile): { usual: number; highest: number } {
     return { ms: phase.duration, mean: (from + to) / 2, highest: Math.max(from, to) };
   });
   const mean = sum(active.map((phase) => phase.mean * phase.ms)) / measuredMs(profile);
-  // A pause at the end only lets the load finish, so it must not thin out the main phase.
+  // A final pause only lets the workload drain, so it must not lower the average.
   const main = profile.phases.at(-1)?.kind === 'pause' ? active.toSorted((a, b) => b.ms - a.ms)[0] : undefined;
   return { usual: Math.max(mean, main?.mean ?? 0), highest: Math.max(0, ...active.map(({ highest }) => highest)) };
 }

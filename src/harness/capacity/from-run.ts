@@ -1,4 +1,4 @@
-/** The cluster that a run stands for, and its sizing. */
+/** Builds the cluster model and the sizing for a run. */
 import { DURATION_MS, parseQuantity } from '../../common/base/units.ts';
 import { sizingWithoutWorkload } from '../judge/capacity.ts';
 import { combineSizings } from '../judge/sizing.ts';
@@ -33,7 +33,7 @@ export function clusterOfRun(run: Run, objects: LoadObjects, statedEveryS?: numb
     measuredGrowth: measuredGrowth(run),
     hasRealDatabase: isUsersDatabase || (snapshot ?? fill ?? run.cluster?.databaseBytes) !== undefined,
     ...(snapshot && { otherBytes: snapshot.sizeBytes, leftOut: undefined }),
-    // The settings of members that were started for the run are not the user's. A run is too short for its file to measure the load.
+    // Members started for the run do not have the user's settings. A run is also too short for its file size to reflect the workload.
     ...(kind === 'endpoints' && {
       present: { fileBytes: dbSizeBytes ?? undefined, quotaBytes: settings.quotaBackendBytes },
       settings,
@@ -47,7 +47,10 @@ export function clusterOfRun(run: Run, objects: LoadObjects, statedEveryS?: numb
 /** Source: etcd's v3compactor. It compacts once per retention, but at least hourly; in revision mode, every five minutes. */
 const COMPACTOR = { maxIntervalS: 3600, revisionIntervalS: 300 };
 
-/** Half of the longest history that the target keeps. Undefined unless its flags or its metrics show that it compacts. */
+/**
+ * The equivalent compaction interval: half of the longest history that the target keeps. Undefined unless its flags or metrics show
+ * compaction.
+ */
 function targetCompactsEveryS({ target, total, events = [], facts }: Run): number | undefined {
   const { autoCompactionMode, autoCompactionRetention: text = '0' } = target.settings ?? {};
   if (autoCompactionMode === 'revision' && Number(text) > 0)
@@ -71,7 +74,7 @@ function measuredGrowth({ samples = [], events = [] }: Run): Cluster['measuredGr
   return { usedBytes: last.bytes, growthBytesPerS: (last.bytes - first.bytes) / (last.t - first.t) };
 }
 
-/** The sizing for this workload if it were sustained, and for the cluster that the user has `described`. */
+/** The sizing for this workload if it ran continuously, merged with that of the `described` cluster. */
 export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing): Facts {
   const cluster = withRetention(clusterOfRun(run, objects), USUAL_GROWTH);
   const overhead = overheadOf(cluster);
@@ -84,7 +87,7 @@ export function capacityFacts(run: Run, objects: LoadObjects, described?: Sizing
   };
 }
 
-/** The sizing for a run that has none, because an earlier release stored it. */
+/** Computes the sizing for a run from an earlier release, which stored none. */
 export function missingSizing(run: Run): Facts {
   const { facts = {} } = run;
   if (facts.sizing !== undefined) return {};

@@ -1,21 +1,21 @@
-/** Objects that the user knows better than any other source. */
+/** Objects specified with --object, which override all other sources. */
 import { sum } from '../results/stats/index.ts';
 import { isLoad, isOnlyLoad, none, type Cluster, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { overheadOf } from './needs.ts';
 
-/** Objects of one kind whose number and size are known. */
+/** A resource type with a known count and size. */
 export interface GivenObjects {
   readonly name: string;
   readonly count: number;
   readonly valueBytes: number;
-  /** Undefined: as often as usual for this kind, or never. */
+  /** If undefined, the type keeps its typical write rate, or has no writes if it is a new type. */
   readonly updatesPerS?: number;
 }
 
-/** Replaces kinds by given ones, and adds those that the cluster does not have. */
+/** Replaces the cluster's resource types with the given ones, and adds those that it does not have. */
 export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): Cluster {
-  // They describe the cluster, so a load on top of it keeps its own objects.
+  // The given objects describe the cluster, so a workload on top of it keeps its own objects.
   const own = cluster.kinds.filter((kind) => !isLoad(kind) || isOnlyLoad(cluster));
   const replaced = own.filter((kind) => given.some(({ name }) => name === kind.name));
   const known = new Map<string, ObjectKind>();
@@ -24,7 +24,7 @@ export function withObjects(cluster: Cluster, given: readonly GivenObjects[]): C
     const parts = replaced.filter((kind) => kind.name === name);
     const [usual] = parts;
     const kind = { name, valueBytes: () => valueBytes, createsPerS: none, growsWith: usual?.growsWith ?? 'pods' };
-    // Simulated alone and at a fixed number, so that more of them never need less.
+    // The overhead is simulated separately at a fixed count, so that more objects never need less space.
     const alone = overheadOf({ ...cluster, mix: [{ ...kind, count: () => 2_000, updatesPerS: () => 1 }] });
     known.set(name, {
       ...kind,

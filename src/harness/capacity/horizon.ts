@@ -1,4 +1,7 @@
-/** How far a cluster can grow. It is resized for that, so what it has only once does not grow, and every start gives the same answer. */
+/**
+ * Scaling limits. The cluster is resized rather than multiplied, so fixed objects do not grow, and the result is independent of the
+ * starting size.
+ */
 import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
 import type { ComputedNeeds } from '../judge/plan/computed.ts';
 import { KUBERNETES_MOST } from '../judge/plan/index.ts';
@@ -9,12 +12,12 @@ import { times } from './estimate.ts';
 import { databaseSize, type Overhead } from './needs.ts';
 
 const CURVE_POINTS = 24;
-/** Source: assumed; how much sooner or later a volume may reach its limit. */
+/** Assumed: the uncertainty factor of a volume's scaling limit. */
 const VOLUME_SPREAD = 1.5;
 
 type Limit = { readonly growth: Estimate; readonly limit: Plan['carries']['limit'] };
 
-/** What ends the growth first, with etcd's largest quota. */
+/** The largest supported cluster size and its limiting factor, assuming the maximum quota. */
 export function carriedSize(
   cluster: Cluster,
   overhead: Overhead,
@@ -38,7 +41,7 @@ export function carriedSize(
     limits.push({ growth: times(spread, order.volumeLimit.growthFactor), limit: 'disk' });
   }
   const { growth, limit } = limits.reduce((least, one) => (one.growth.value < least.growth.value ? one : least));
-  // The plan raises the quota when the high end of its estimate would set off the alert.
+  // The quota must be raised when the high estimate reaches its alert threshold.
   const inQuota = growthUntil(cluster, overhead, DEFAULT_THRESHOLDS.quotaFullShare.value * quotaBytes.value).low;
   return {
     nodes: times(growth, nodes),
@@ -52,7 +55,7 @@ export function sizeAt(cluster: Cluster, overhead: Overhead, factor: number, res
   return databaseSize(resize({ ...cluster, present: undefined }, factor), overhead);
 }
 
-/** How many times larger the cluster can be until its database has this size. */
+/** The growth factor at which the database reaches `bytes`. */
 export function growthUntil(cluster: Cluster, overhead: Overhead, bytes: number, resize = scaled): Estimate {
   const today = sizeAt(cluster, overhead, 1);
   const factorFor = (end: 'value' | 'low' | 'high'): number => {
@@ -67,7 +70,7 @@ export function growthUntil(cluster: Cluster, overhead: Overhead, bytes: number,
   return { value: factorFor('value'), low: factorFor('high'), high: factorFor('low'), because: today.because };
 }
 
-/** From no cluster to one beyond the largest database, and at least to `leastFactor`. */
+/** Database size from zero nodes to beyond the maximum database size, and at least up to `leastFactor`. */
 export function curveOf(cluster: Cluster, overhead: Overhead, leastFactor: number): Plan['curve'] {
   const most = Math.max(1.25 * growthUntil(cluster, overhead, MAX_DATABASE_BYTES).value, 1.1, 1.1 * leastFactor);
   return Array.from({ length: CURVE_POINTS + 1 }, (_, i) => {

@@ -1,8 +1,8 @@
 /**
- * Capacity: what an etcd needs for a cluster, how far the cluster can grow, and which disks carry it.
+ * Capacity planning: the resources that etcd needs for a cluster, how far the cluster can grow, and which disks are sufficient.
  *
- * A `Cluster` lists the kinds of objects with their number, size and writes. `computePlan` computes everything else from it. Nothing here
- * measures: inputs are `Figure`s with a range and a source, and each result says which of them moves it most.
+ * A `Cluster` lists resource types with their counts, sizes and write rates, and `computePlan` derives everything else. Each input is a
+ * `Figure` with a range and a source, and each estimate names the inputs that affect it most.
  */
 export { COMPACT_EVERY_S, EVENT_TTL_S, isOnlyLoad, usualCluster, type Cluster, type Size } from './cluster.ts';
 export { PODS_PER_NODE } from '../workload/index.ts';

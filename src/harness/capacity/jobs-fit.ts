@@ -1,4 +1,4 @@
-/** How many CI jobs at a time fit a quota, and what it wins to delete finished runs sooner. */
+/** How many concurrent CI jobs a quota supports, and how much deleting finished runs sooner helps. */
 import { DEFAULT_THRESHOLDS } from '../judge/index.ts';
 import { KUBERNETES_MOST } from '../judge/plan/index.ts';
 import { firstTrue } from '../results/stats/index.ts';
@@ -7,7 +7,7 @@ import { grown, resized, type Cluster, type ObjectKind } from './cluster.ts';
 import type { Estimate, Plan } from '../results/plan.ts';
 import { databaseSize, type Overhead } from './needs.ts';
 
-/** Source: the shortest time in the manual of Tekton's pruner. */
+/** Source: the shortest retention in the manual of Tekton's pruner. */
 const PRUNED_AFTER_S = 300;
 
 const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
@@ -16,7 +16,10 @@ export function hasAssumedSizes({ jobs }: Cluster): boolean {
   return jobs?.parts.some(({ sizeSpread }) => sizeSpread !== undefined) ?? false;
 }
 
-/** Undefined for a cluster without jobs. The numbers are those of today that still fit after the plan's `growth`, so they can be typed back. */
+/**
+ * Returns undefined for a cluster without jobs. The counts are current ones that still fit after `growth`, so they can be passed to --set
+ * jobs.
+ */
 export function jobsFit(
   cluster: Cluster,
   overhead: Overhead,
@@ -27,7 +30,7 @@ export function jobsFit(
   const { atOnce, durationS, keptS = 0, parts } = cluster.jobs;
   const kept = { ...cluster, present: undefined };
   const pruned = keptS > PRUNED_AFTER_S ? withFewerFinished(kept, PRUNED_AFTER_S / keptS) : undefined;
-  // Assumed sizes and parameters can be ten times too low, so the high end gets a figure of its own.
+  // Assumed sizes and parameters can be ten times too low, so the worst case is reported separately.
   const hasWideRange =
     hasAssumedSizes(cluster) || parts.some(({ assumedInputs = [] }) => assumedInputs.some(({ high }) => high > 1));
   const plannedBytes = hasWideRange ? ({ value }: Estimate): number => value : peakOf;

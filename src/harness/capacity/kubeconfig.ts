@@ -1,4 +1,4 @@
-/** kubectl reads kubeconfigs. Where it is not installed, those with a plain token or certificate still work. */
+/** Reads a kubeconfig through kubectl. Without kubectl, only static tokens and client certificates work. */
 import { dirname, resolve } from 'node:path';
 import { execa } from 'execa';
 import { parse } from 'yaml';
@@ -14,7 +14,7 @@ export interface Apiserver {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Undefined if kubectl is not installed. */
+/** Streams /metrics through kubectl. Returns undefined if kubectl is not installed. */
 export async function metricsByKubectl(
   path: string,
   wanted: string | undefined,
@@ -36,7 +36,7 @@ export async function metricsByKubectl(
   if (view.code === 'ENOENT') return undefined;
   if (view.failed || view.stdout === '')
     throw new UsageError(`--apiserver ${path}: ${view.stderr || 'the kubeconfig has no server address'}`);
-  // --raw drops the path of the server, by which proxies such as Rancher tell their clusters apart.
+  // --raw drops the path of the server URL, which proxies such as Rancher use to select the cluster.
   const prefix = view.stdout.replace(/^(\w+:\/\/)?[^/]*|\/+$/g, '');
   async function* bytes(): AsyncGenerator<Uint8Array> {
     const kubectl = execa('kubectl', [...flags, 'get', `--raw=${prefix}/metrics`], {
@@ -89,7 +89,7 @@ function readConfig<Config>(path: string, schema: z.ZodType<Config>): Config {
   throw new UsageError(`--apiserver ${path} is not a kubeconfig: pass a kubeconfig or a kube-apiserver URL`);
 }
 
-/** A file with one context needs no current one. */
+/** Selects the context. A kubeconfig with a single context does not need `current-context`. */
 function contextIn(path: string, wanted: string | undefined): string {
   const { contexts, 'current-context': current } = readConfig(path, ContextsSchema);
   const names = contexts.map(({ name }) => name);

@@ -1,13 +1,13 @@
-/** A cluster is its usual or measured objects, plus its loads. */
+/** Combines a cluster's typical or measured objects with its workloads. */
 import { EVENT_TTL_S, isLoad, NODE_LEASES, resized, usualCluster, type Cluster, type Quantity } from './cluster.ts';
 import { overheadOf } from './needs.ts';
 
-/** The use of pages is simulated for this many jobs, whatever their number: its noise would let more jobs need less. */
+/** Page overhead is always simulated for this many jobs. Otherwise, simulation noise could make more jobs need less space. */
 const SIMULATED_JOBS = 200;
 
 export function withJobsMix(cluster: Cluster): Cluster {
   if (cluster.jobs === undefined) return cluster;
-  // The last digits differ with the number that was typed, and would draw other pages.
+  // Rounds the inputs, because floating-point differences between job counts would change the simulation's random draws.
   const rounded =
     (quantity: Quantity): Quantity =>
     (read) =>
@@ -23,7 +23,7 @@ export function withJobsMix(cluster: Cluster): Cluster {
   return { ...cluster, mix };
 }
 
-/** The load keeps its own use of pages, so that it adds the same to a cluster of any size. */
+/** Adds a workload to a typical cluster. The workload keeps its own page overhead, so it adds the same amount at any cluster size. */
 export function onUsualCluster(load: Cluster, size: Pick<Cluster, 'nodes' | 'pods'>): Cluster {
   const usual = { ...load, ...usualCluster({ ...size, eventTtlS: load.eventTtlS ?? EVENT_TTL_S }) };
   const kinds = load.kinds.filter(isLoad);

@@ -1,15 +1,15 @@
-/** A measured size beats an estimate. */
+/** Calibrates the estimate against a measured database size. */
 import { formatBytes, formatShare } from '../results/run/index.ts';
 import type { Cluster } from './cluster.ts';
 import { measured, readValue } from './estimate.ts';
 import { sizesOf, type Overhead } from './needs.ts';
 
-/** Source: the history between two compactions alone moves the size about this much. */
+/** The history alone changes the size by about this factor between two compactions. */
 const AGREES_WITHIN = 1.25;
-/** So much free space is usual in any file. Source: etcd's alert etcdDatabaseHighFragmentationRatio ignores databases below it. */
+/** This much free space is normal in any file. Source: etcd's alert etcdDatabaseHighFragmentationRatio ignores databases below it. */
 const USUAL_FREE_BYTES = 100 * 2 ** 20;
 
-/** The cluster whose database has the size of its present file, with a warning if its objects do not explain that. The rest stays as it is. */
+/** Adjusts the cluster so that its estimate matches the measured file size, and adds a warning if its objects do not account for that size. */
 export function withMeasuredSize(cluster: Cluster, overhead: Overhead): Cluster {
   const { warnings = [] } = cluster;
   if (cluster.measured === undefined) return cluster;
@@ -17,7 +17,7 @@ export function withMeasuredSize(cluster: Cluster, overhead: Overhead): Cluster 
   const { database } = sizesOf(cluster, overhead);
   const estimatedBytes = database(readValue);
   const otherBytes = Math.max(0, fileBytes - estimatedBytes);
-  // Where the objects were measured, the rest cannot be more of them.
+  // If object sizes were measured, the remainder cannot be objects.
   const doubtedBytes = hasSizes && !isGiven ? 0 : Math.max(0, otherBytes - USUAL_FREE_BYTES);
   const share = `${formatShare(otherBytes / fileBytes)} of the ${formatBytes(fileBytes)} database`;
   // A managed service gives no access to backups.

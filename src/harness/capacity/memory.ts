@@ -1,4 +1,4 @@
-/** The memory to order for a member, and the database size up to which that is sufficient. */
+/** The recommended memory for a member, and the database size up to which it is sufficient. */
 import { instanceMemoryBytes, peakMemoryBytes } from '../judge/plan/machine.ts';
 import { DATABASE_COPIES } from '../judge/sizing.ts';
 import { isBefore36 } from '../judge/wal.ts';
@@ -11,7 +11,7 @@ interface Memory extends Pick<ClusterNeeds, 'machineMemoryBytes'>, Pick<ClusterN
   readonly maxDatabaseBytesWith: (memoryBytes: number) => number;
 }
 
-/** A full list of the largest resource type. */
+/** The size of a full list of the largest resource type. */
 export function largestListBytes({ kinds }: Needs): number {
   return Math.max(...kinds.map(({ count, valueBytes }) => count * valueBytes));
 }

@@ -1,4 +1,4 @@
-/** What a member of etcd needs for a cluster: database, memory, writes to disk, network, and times of maintenance. */
+/** Estimates a member's resource usage: database size, memory, disk writes, network traffic, and maintenance times. */
 import { normalQuantile } from '../../common/base/normal-quantile.ts';
 import { type Random, seededRandom } from '../../common/base/random.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES, syncsPerS } from '../judge/disk/writes.ts';
@@ -16,33 +16,32 @@ import {
 import { type PageUse, pageUse } from './pages.ts';
 import type { Estimate, Needs } from '../results/plan.ts';
 
-/** The usual length of `/registry/pods/NAMESPACE/NAME`. */
+/** The typical length of `/registry/pods/NAMESPACE/NAME`. */
 const KEY_BYTES = 60;
 /** Revisions, version and tags of a stored object. */
 const STORED_EXTRA_BYTES = 19;
 /**
- * Everything in a record of the log besides the value and the keys. A transaction of kube-apiserver names the key in its compare and in both
- * branches. Only a creation has no second branch.
+ * The overhead of a WAL record. A kube-apiserver transaction repeats the key in its compare and in both branches; a create has no second
+ * branch.
  */
 const LOGGED_UPDATE = { extraBytes: 76, keys: 3 };
 const LOGGED_CREATION = { extraBytes: 65, keys: 2 };
 const LOGGED_DELETION = { extraBytes: 65, keys: 3 };
-/** The log also gets a record of the Raft state for each sync. */
+/** Each fsync also appends a Raft state record to the WAL. */
 const STATE_RECORD_BYTES = 40;
 
-/** Each commit writes the last leaf, the branches above it, the buckets and a meta page again. */
+/** Each commit rewrites the last leaf, its parent branches, the buckets and a meta page. */
 const PAGES_PER_COMMIT = 8;
 const BACKTEST = 'back-test on etcd 3.6.16';
 
-/** The overhead of a model that misses something, from runs that it was not fitted to. */
 const SYNC_MS = assumed('WAL fsync latency', [0.1, 1, 5], 'a disk that is suitable for etcd');
-/** What the model leaves out: entries of etcd itself, and the uneven times at which writes arrive. */
+/** Model errors, which cover etcd's internal entries and the uneven arrival of writes. */
 const LOG_ERROR = measured('WAL overhead', 1, BACKTEST, 1.05);
 const SYNC_ERROR = measured('writes per fsync', 1, BACKTEST, 1.15);
 const MEMORY_ERROR = assumed('Go runtime memory', [0.8, 1, 1.25], BACKTEST);
-/** The low end is an entry itself, plus the mean garbage of Go's collector. */
+/** The low end is the entry itself, plus the average garbage of Go's collector. */
 const LOG_COPIES = assumed('memory per byte of Raft log', [1.5, 3, 3], BACKTEST);
-/** etcd maps its database into memory, but the kernel does not load pages that nobody reads. */
+/** etcd maps its database into memory, but the kernel loads only the pages that are read. */
 const DATABASE_IN_MEMORY = assumed('share of the database in memory', [0.75, 1, 1], BACKTEST);
 const DEFRAGMENT_S_PER_GB = assumed(
   'defragmentation time per GB',
@@ -56,12 +55,12 @@ const DEVICE_WRITES_PER_SYNC = assumed(
 );
 const RESTORE_S_PER_GB = assumed('restore time per GB', [2, 4, 10], 'a restore reads, verifies and writes the file');
 export const NETWORK_BYTES_PER_S = assumed('network bandwidth', [60e6, 120e6, 1e9], 'etcd hardware guide: 1 GbE');
-/** Only the high end of an estimate takes it for objects. */
+/** Only the high estimate treats unaccounted space as objects that grow with the cluster. */
 const UNEXPLAINED_GROWS = assumed('unaccounted database space', [0, 0, 1], 'may be history, free pages or objects');
-/** Source: assumed; the syncs of new files, whatever their size. */
+/** Assumed: the fixed cost of syncing new files, regardless of their size. */
 const LEAST_MAINTENANCE_S = 0.1;
 
-/** How the pages of a database are used. */
+/** The space overhead of the database's pages. */
 export interface Overhead {
   /** Bytes in use per byte of content. */
   readonly pages: Figure;
@@ -69,11 +68,14 @@ export interface Overhead {
   readonly file: Figure;
 }
 
-/** The simulation takes long, and a plan asks for the same objects several times. */
+/** Caches the page simulation, which is slow and which a plan repeats for the same objects. */
 const overheads = new Map<string, Overhead>();
 const MAX_OVERHEADS = 1_000;
 
-/** What the simulation gives for the usual objects and compactions. test/harness/capacity/pages.test.ts repeats it. */
+/**
+ * The precomputed simulation result for typical objects and the default compaction interval. test/harness/capacity/pages.test.ts verifies
+ * it.
+ */
 const USUAL_PAGE_USE = { used: 1.2270521228082056, file: 1.279676490440075 };
 
 export function overheadOf(cluster: Cluster): Overhead {
@@ -117,7 +119,7 @@ interface Sizes extends Readonly<Record<'live' | 'history' | 'database', Quantit
   readonly historyOf: (kind: ObjectKind, read: Read) => number;
 }
 
-/** The bytes of the database, without a correction by `sizeFactor`. */
+/** The modeled database size, before the `sizeFactor` correction. */
 export function sizesOf({ kinds, compactEveryS }: Cluster, overhead: Overhead): Sizes {
   const pagesOf = (kind: ObjectKind, read: Read): number =>
     kind.pageFactor === undefined
@@ -135,7 +137,7 @@ export function sizesOf({ kinds, compactEveryS }: Cluster, overhead: Overhead): 
   return { liveOf, historyOf, live, history, database: (read) => (live(read) + history(read)) * read(overhead.file) };
 }
 
-/** The file. It never shrinks, so it is at least the present one. */
+/** The database file size. The file never shrinks, so this is at least its current size. */
 export function databaseOf(cluster: Cluster, overhead: Overhead): Quantity {
   const { database } = sizesOf(cluster, overhead);
   const { sizeFactor = () => 1, otherBytes = 0, sparseBytes = 0, unexplained, present } = cluster;
@@ -148,7 +150,7 @@ export function databaseSize(cluster: Cluster, overhead: Overhead): Estimate {
   return estimate(databaseOf(cluster, overhead));
 }
 
-/** What a member writes to its log. */
+/** A member's WAL writes, fsyncs and bytes per second. */
 export function logOf({ kinds, syncMs = SYNC_MS }: Cluster): Record<'writes' | 'syncs' | 'bytes', Quantity> {
   const writes: Quantity = (read) => writeRate(kinds, read);
   const syncs: Quantity = (read) => read(SYNC_ERROR) * syncsPerS(writes(read), read(syncMs) / 1000);
@@ -156,7 +158,7 @@ export function logOf({ kinds, syncMs = SYNC_MS }: Cluster): Record<'writes' | '
   return { writes, syncs, bytes };
 }
 
-/** The overhead takes long to compute, so it can be given. The times of maintenance are for a disk that writes `diskBytesPerS`. */
+/** `overhead` can be passed in, because it is slow to compute. Maintenance times assume a disk throughput of `diskBytesPerS`. */
 export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBytesPerS = Infinity): Needs {
   const { kinds, members, compactEveryS, sizeFactor = () => 1 } = cluster;
   const { liveOf, historyOf, live, history } = sizesOf(cluster, overhead);
@@ -164,7 +166,7 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
   const inUse: Quantity = (read) => database(read) / read(overhead.file);
   const copyS = (bytes: number, sPerGB: number): number =>
     LEAST_MAINTENANCE_S + bytes * (sPerGB / 1e9 + 1 / diskBytesPerS);
-  // Objects of a measured size are all there, so a file that is smaller than its estimate has less history.
+  // If object sizes were measured, a file that is smaller than estimated must have less history, not less live data.
   const areMeasured = cluster.measured?.hasSizes === true && !cluster.measured.isGiven;
   const content: Quantity = (read) => sizeFactor(read) * (live(read) + history(read));
   const liveFactor: Quantity = (read) =>
@@ -201,7 +203,7 @@ export function needsOf(cluster: Cluster, overhead = overheadOf(cluster), diskBy
     defragmentS: estimate((read) => copyS(inUse(read), read(DEFRAGMENT_S_PER_GB))),
     restoreS: estimate((read) => copyS(database(read), read(RESTORE_S_PER_GB))),
     catchUpS: estimate((read) => copyS(database(read), 1e9 / read(NETWORK_BYTES_PER_S))),
-    // One row for each resource, although the pods of jobs and those of the cluster are two kinds.
+    // One row per resource type, although job pods and cluster pods are modeled separately.
     kinds: [...new Set(kinds.map(({ name }) => name))].map((name) => {
       const parts = kinds.filter((kind) => kind.name === name);
       const count = sum(parts, (kind) => keptCount(kind, readValue));
@@ -263,7 +265,7 @@ function storedBytes(kind: ObjectKind, read: Read, factor = 1): number {
   return factor * kind.valueBytes(read) + keyBytesOf(kind) + STORED_EXTRA_BYTES;
 }
 
-/** One size of a lognormal distribution with the mean of the kind. */
+/** Draws a size from a lognormal distribution with the resource type's mean. */
 function drawnBytes(kind: ObjectKind, random: Random): number {
   const { sizeSigma = 0 } = kind;
   if (sizeSigma === 0) return storedBytes(kind, readValue);
@@ -271,10 +273,10 @@ function drawnBytes(kind: ObjectKind, random: Random): number {
   return storedBytes({ ...kind, valueBytes: (read) => factor * kind.valueBytes(read) }, readValue);
 }
 
-/** An etcd 3.6.16 with 2,000 small objects and 100 writes per second, less its objects and its log. */
+/** Baseline memory of etcd 3.6.16 with 2,000 small objects and 100 writes/s, excluding its objects and Raft log. */
 const PROCESS_BYTES = 44e6;
 
-/** The index of all keys in memory. Source: etcd, "Storage Memory Usage Benchmark". */
+/** The size of the in-memory key index. Source: etcd, "Storage Memory Usage Benchmark". */
 export function indexBytes(keys: number, revisions: number, keyBytes: number): number {
   return keys * (120 + keyBytes) + revisions * 40;
 }

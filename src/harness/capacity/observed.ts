@@ -1,4 +1,4 @@
-/** A cluster as it was observed: in the metrics of kube-apiserver, in etcd, or in a backup. */
+/** Builds a cluster model from observations of kube-apiserver metrics, a running etcd, or a backup. */
 import { sum } from '../results/stats/index.ts';
 import type { AssumedInput } from './assumed-parameters.ts';
 import { assumed, type Figure, type Input, measured, type Origin } from './estimate.ts';
@@ -16,22 +16,22 @@ import {
 import { onUsualCluster, withJobsMix } from './loads.ts';
 
 export interface ObservedKind extends Pick<ObjectKind, 'isFinished' | 'most'> {
-  /** By default it follows from the name. */
+  /** Inferred from the name by default. */
   readonly growsWith?: ObjectKind['growsWith'] | undefined;
   /** The resource, as kubectl names it. */
   readonly name: string;
   readonly count: number;
-  /** Undefined if it was not observed. */
+  /** The mean value size, if observed. */
   readonly valueBytes?: number | undefined;
-  /** The mean of the values that were written. */
+  /** The mean size of written values. */
   readonly writeBytes?: number | undefined;
   readonly sizeSigma?: number;
-  /** In place of that of all kinds. */
+  /** Overrides `Observed.sizeSpread` for this resource type. */
   readonly sizeSpread?: number | undefined;
   readonly assumedInputs?: readonly AssumedInput[] | undefined;
-  /** The lengths of some values. */
+  /** A sample of value sizes. */
   readonly lengths?: readonly number[];
-  /** Undefined if they were not observed. */
+  /** Write rates, if observed. */
   readonly updatesPerS: number | undefined;
   readonly createsPerS: number | undefined;
   readonly keptShare?: number | undefined;
@@ -41,27 +41,27 @@ export interface Observed extends Pick<
   Cluster,
   'present' | 'burstFactor' | 'warnings' | 'inputs' | 'contents' | 'jobs' | 'leftOut' | 'eventTtlS'
 > {
-  /** By default `measured`. */
+  /** Defaults to `measured`. */
   readonly origin?: Origin;
   /** The origin of the write rates, if it differs from `origin`. */
   readonly ratesOrigin?: Origin | undefined;
   /** kube-apiserver's compaction interval, if it was measured. */
   readonly compactEveryS?: number | undefined;
   readonly kinds: readonly ObservedKind[];
-  /** The kinds are a load on top of a usual cluster of this size. */
+  /** Set if `kinds` is a workload on top of a typical cluster of this size. */
   readonly usualCluster?: Pick<Cluster, 'nodes' | 'pods'> | undefined;
-  /** Where the figures come from, for readers. */
+  /** A description of the input source, for the report. */
   readonly source: string;
-  /** How much the true sizes and rates may differ from the observed ones: 1.2 is a fifth. */
+  /** The factor by which the true sizes and rates may differ from the observed ones: 1.2 is 20%. */
   readonly sizeSpread: number;
   readonly rateSpread: number;
-  /** Doubts about the rates, which a history in Prometheus removes. */
+  /** Warnings about the write rates, which are dropped if Prometheus data is available. */
   readonly rateWarnings?: readonly string[];
-  /** Only without Kubernetes: how long the history is kept, if that was seen. */
+  /** How long history is retained, and whether that was observed. Set only for an etcd without Kubernetes. */
   readonly retention?: { readonly everyS: number; readonly isSeen: boolean };
 }
 
-/** How often the history is compacted: as stated by the user, or by kube-apiserver, or as seen. */
+/** The compaction interval: as given by the user, else as observed, else kube-apiserver's default. */
 export function compactionOf(
   { retention, compactEveryS }: Pick<Observed, 'retention' | 'compactEveryS'>,
   statedEveryS?: number,
@@ -84,7 +84,7 @@ export function sampledRateSpread(durationS: number): number {
   return Math.min(SAMPLE.maxSpread, Math.max(SAMPLE.minSpread, spread));
 }
 
-/** Values of kinds whose size is not known. Sources: as for `usualObjects`. */
+/** Low, typical and high value sizes for resource types whose size is unknown. Sources: as for `usualObjects`. */
 const USUAL_BYTES: Readonly<Record<string, readonly [number, number, number]>> = {
   pods: [5_000, 9_600, 20_000],
   nodes: [8_000, 17_000, 55_000],
@@ -103,7 +103,7 @@ const GROWS_WITH_NODES = /^(nodes|leases|kube-node-lease|csinodes|csistoragecapa
 const FIXED =
   /^(namespaces|kube-system|customresourcedefinitions|apiservices|clusterroles|clusterrolebindings|flowschemas|prioritylevelconfigurations|priorityclasses|storageclasses|masterleases|ranges|apiServerIPInfo|.*webhookconfigurations)\b/;
 
-/** The sizes of the other kinds vary together: varying each of a thousand custom resources would take minutes. */
+/** Only the largest resource types are varied individually, because varying each of a thousand custom resources would take minutes. */
 const MOST_VARIED_KINDS = 12;
 
 export function observedCluster(observed: Observed, settings: Pick<Cluster, 'members'> & Compaction): Cluster {
@@ -123,7 +123,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
   const usual = usualObjects({ ...size, eventTtlS: EVENT_TTL_S });
   const hasRates = kinds.some(({ updatesPerS }) => updatesPerS !== undefined);
   const { ratesOrigin = hasRates ? origin : 'assumed' } = observed;
-  // One figure for all rates: if the cluster is busier than usual, most of its objects are.
+  // All rates share one factor: in a busier cluster, most resource types are busier.
   const busy = { ...measured('write rate', 1, source, rateSpread), origin: ratesOrigin };
   const times = (perS: number | undefined, usually: Quantity = none): Quantity =>
     perS === undefined ? usually : (read) => perS * read(busy);
@@ -200,7 +200,7 @@ export function observedCluster(observed: Observed, settings: Pick<Cluster, 'mem
   return observed.usualCluster ? onUsualCluster(cluster, observed.usualCluster) : withJobsMix(cluster);
 }
 
-/** Each node adds its own Lease. Those of leaders, which make most writes of a small cluster, stay as they are. */
+/** Adds one Lease per new node. Leader election Leases, which cause most writes in a small cluster, do not scale. */
 function withMoreLeases(leases: ObjectKind, more: number): ObjectKind {
   return {
     ...leases,
@@ -219,7 +219,7 @@ function sizeOf(
   return assumed(what, USUAL_BYTES[name] ?? (name.includes('.') ? CUSTOM_RESOURCE_BYTES : OTHER_BYTES), 'typical size');
 }
 
-/** A factor on the sizes of all these kinds. Their errors are independent, so they partly cancel out. */
+/** A common size factor for these resource types. Their errors are independent, so they partly cancel out. */
 function sharedSize(kinds: readonly ObservedKind[], observed: Observed): Figure {
   const parts = kinds.map((kind) => ({ count: kind.count, size: sizeOf(kind, observed) }));
   const totalBytes = Math.max(
@@ -235,7 +235,7 @@ function sharedSize(kinds: readonly ObservedKind[], observed: Observed): Figure 
   };
 }
 
-/** Each kind makes the plan slower. Any kind beyond the largest 100 has less than 1% of the database. */
+/** Each resource type slows the plan down, and any type beyond the largest 100 is less than 1% of the database. */
 const MAX_PLANNED_KINDS = 100;
 
 export function withSmallKindsAddedUp(kinds: readonly ObservedKind[]): readonly ObservedKind[] {

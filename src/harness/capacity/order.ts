@@ -1,4 +1,4 @@
-/** What to order for each member: room for bursts, lists and maintenance at the end of the plan. */
+/** The recommended resources per member, with room for bursts, lists and maintenance at the horizon. */
 import { providerOf, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import type { ComputedNeeds } from '../judge/plan/computed.ts';
 import { cpusFor, machineOf } from '../judge/plan/machine.ts';
@@ -30,31 +30,31 @@ import { sizeCluster } from './sizing.ts';
 import { stepsOf } from './steps.ts';
 import type { ClusterNeeds } from '../results/plan.ts';
 
-/** The least that is planned for, because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
+/** The minimum burst factor, used because bursts are shorter than any scrape interval. Source: profiles/kubectl-apply-storm.yaml. */
 export const USUAL_BURST_FACTOR = 3;
 
-/** Its examples for AWS. */
+/** AWS instance sizes from etcd's hardware guide. */
 const GUIDE = [
   { nodes: 50, machine: 'm4.large', cpus: 2, memoryGB: 8, iops: 3600, megabytesPerS: 56.25 },
   { nodes: 250, machine: 'm4.xlarge', cpus: 4, memoryGB: 16, iops: 6000, megabytesPerS: 93.75 },
   { nodes: 1000, machine: 'm4.2xlarge', cpus: 8, memoryGB: 32, iops: 8000, megabytesPerS: 125 },
   { nodes: 3000, machine: 'm4.4xlarge', cpus: 16, memoryGB: 64, iops: 16_000, megabytesPerS: 250 },
 ];
-/** From these rates on, the guide names its next example. */
+/** The request rates at which the hardware guide moves to the next size. */
 const GUIDE_REQUESTS_PER_S = [200, 1000, 10_000];
 
 const GIB = 2 ** 30;
 const YEAR_S = 365.25 * 86_400;
 
 interface OrderOptions {
-  /** How many times larger the cluster is at the end of the plan. */
+  /** The cluster's growth factor at the horizon. */
   readonly growth: number;
   readonly disks: readonly Candidate[];
   readonly prices: PriceList;
-  /** By default that of the disk to take. */
+  /** Defaults to the provider of the recommended disk. */
   readonly provider?: ProviderName | undefined;
   readonly isStrict?: boolean | undefined;
-  /** The cluster of a run, and what its search has shown. */
+  /** The cluster of a stored run, and the result of its knee search. */
   readonly tested?: { readonly cluster: Cluster; readonly headroom: Headroom } | undefined;
 }
 
@@ -62,7 +62,7 @@ export function orderFor(given: Cluster, overhead: Overhead, options: OrderOptio
   const { growth, disks, prices, isStrict } = options;
   const databaseBytes = databaseSize(grown(given, growth), overhead);
   const sizing = withVolume({ ...sizeCluster(given, overhead, growth), databaseBytes: databaseBytes.value });
-  // The plan holds with its own settings.
+  // The estimates assume that the recommended settings are applied.
   const cluster = { ...given, settings: { ...given.settings, snapshotCount: sizing.snapshotCount } };
   const last = grown(cluster, growth);
   // The quota is set today, so the volume must hold it from today on.
@@ -85,12 +85,12 @@ export function orderFor(given: Cluster, overhead: Overhead, options: OrderOptio
   const uses = needsOf(last, overhead, diskBytesPerS);
   const { machineMemoryBytes, maxDatabaseBytesWith, ...memory } = planMemory(last, overhead);
   const cpus = cpusFor(need.burstWritesPerS, largestListBytes(uses));
-  // Each sync writes the last page of the WAL again.
+  // Each fsync rewrites the last page of the WAL.
   const writtenBytesPerYear = (uses.diskBytesPerS.value + uses.walSyncsPerS.value * PAGE_BYTES) * YEAR_S;
   const provider =
     options.provider ??
     (chosen && chosen.confidence !== 'measured' ? providerOf([chosen, ...tied].map(({ name }) => name)) : undefined);
-  // What a volume must do within milliseconds, a machine need not sustain.
+  // The instance does not need to sustain the volume's sub-second peaks.
   const { iops, mibPerS } = diskNeed(load, MOST_SAVED_S);
   const host = { iops, mibPerS, cpus: cpus.recommended, memoryBytes: machineMemoryBytes };
   const diskName = (volume ?? volumes[0])?.name;
@@ -139,7 +139,7 @@ export function orderFor(given: Cluster, overhead: Overhead, options: OrderOptio
   };
 }
 
-/** In relation to the planned cluster. A lower bound says nothing against its growth. */
+/** Scales a run's headroom to the planned cluster. A lower bound is no evidence against further growth. */
 function headroomOf(
   planned: Cluster,
   { cluster, headroom }: NonNullable<OrderOptions['tested']>,
@@ -181,10 +181,10 @@ function presentOf(
   loadAt: (factor: number) => DiskLoad,
   load: DiskLoad,
 ): NonNullable<ClusterNeeds['order']['present']> {
-  // A size that the name leaves open is the recommended one.
+  // If the disk's name has no size, the recommended size is assumed.
   const sizeBytes = disk.sized.sizeGiB * GIB;
   const lacks = lacksOf(disk, load, sizeBytes);
-  // An assumption sets no date by which a volume must be changed.
+  // An assumed shortfall does not set an upgrade date.
   const mustChange = lacks.some(({ isAssumed }) => !isAssumed);
   return {
     isSizeKnown: (disk.given?.sizeGiB ?? disk.volume?.sizeBytes) !== undefined,
@@ -195,13 +195,16 @@ function presentOf(
   };
 }
 
-/** The "nodes" of another program are not those of Kubernetes, and managed services set their own limits for nodes and pods. */
+/** The nearest size limit. The node and pod limits do not apply without Kubernetes, and managed services set their own. */
 export function limitOf({ nodes, pods, hasKubernetes = true, present }: Cluster, sizing: Sizing): SizeLimit {
   const size = hasKubernetes && !present?.isManaged ? { nodes, pods } : { nodes: 0, pods: 0 };
   return nearestLimit({ ...size, databaseBytes: sizing.databaseBytes }, maxDatabaseBytes(sizing));
 }
 
-/** A size that the name leaves open is no limit. It searches among numbers of nodes, so that every start tries the same clusters. */
+/**
+ * The first volume limit that a growing cluster reaches. An unspecified size is no limit. The search is over node counts, so that the
+ * result does not depend on the starting size.
+ */
 function volumeLimitOf(
   disk: Sized,
   nodes: number,
@@ -209,7 +212,7 @@ function volumeLimitOf(
 ): ClusterNeeds['order']['volumeLimit'] {
   const unit = nodes || 1;
   let first: ReturnType<typeof shortfalls>[number] | undefined;
-  // The search ends between the last size that is carried and the last that is not.
+  // The binary search ends next to the last failing size, so `first` holds the limiting resource.
   const most = mostGrowth((size) => {
     const [lack] = shortfalls(disk, resizedLoad(size / unit), (disk.given?.sizeGiB ?? Infinity) * GIB);
     first = lack ?? first;

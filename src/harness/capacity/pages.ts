@@ -1,58 +1,58 @@
 /**
- * How many bytes etcd's database file needs for a stream of writes. etcd keeps every revision in a B+ tree of bbolt, in the order of the
- * writes. Compaction removes old revisions and leaves holes between the ones that stay, so the file is larger than its content.
+ * Simulates the size of etcd's database file under a stream of writes. etcd stores every revision in a bbolt B+ tree, in write order.
+ * Compaction removes old revisions and leaves gaps between the remaining ones, so the file is larger than its contents.
  *
- * This follows the rules of bbolt 1.4 for leaves (`node.go`: split, rebalance) on a smaller number of objects.
+ * The simulation applies bbolt 1.4's rules for leaves (`node.go`: split, rebalance) to a scaled-down number of objects.
  */
 import type { Random } from '../../common/base/random.ts';
 import { BACKEND_COMMITS_PER_S, PAGE_BYTES } from '../judge/disk/writes.ts';
 import { firstTrue, sum } from '../results/stats/index.ts';
 
 const PAGE_HEADER_BYTES = 16;
-/** The header of an element and its key, a revision of 17 bytes. */
+/** An element's header plus its key, which is a 17-byte revision. */
 const ELEMENT_BYTES = 16 + 17;
-/** etcd sets this for the bucket of revisions, because it only appends to it. */
+/** etcd's fill percent for the key bucket, which is append-only. */
 const FILL_SHARE = 0.9;
 const LEAST_KEYS = 2;
-/** A leaf below this share of a page is joined with its neighbour. */
+/** A leaf below this share of a page is merged with its neighbor. */
 const UNDERFULL_SHARE = 0.25;
 
-/** One kind of object in a stream of writes. */
+/** One resource type in a stream of writes. */
 export interface WrittenKind {
   readonly count: number;
   /** Bytes of each stored revision: etcd's KeyValue with its key and its value. */
   readonly storedBytes: (random: Random) => number;
   readonly updatesPerS: number;
-  /** Objects created per second. As many are deleted, the oldest first. */
+  /** Objects created per second. The same number are deleted, oldest first. */
   readonly createsPerS: number;
 }
 
 interface Revision {
   readonly bytes: number;
-  /** The number of the write that replaced or deleted it. */
+  /** The index of the write that replaced or deleted this revision. */
   endedAt: number;
 }
 
 interface Leaf {
   revisions: Revision[];
   bytes: number;
-  /** Where it is in the file; undefined until the next commit. */
+  /** The leaf's position in the file; undefined until the next commit. */
   span?: Span | undefined;
 }
 
-/** Pages in a row. */
+/** A run of consecutive pages. */
 interface Span {
   readonly start: number;
   readonly pages: number;
 }
 
-/** Enough for an overhead that differs by about 1 % between seeds. */
+/** With this many revisions, the overhead varies by about 1% between seeds. */
 const SIMULATED_REVISIONS = 20_000;
-/** Writes between two commits while many objects are written one after the other. */
+/** Writes per commit during a bulk load. */
 const BULK_WRITES = 500;
-/** Compaction intervals that are simulated. After that, the overhead hardly changes. */
+/** The number of compaction intervals to simulate. After that, the overhead hardly changes. */
 const INTERVALS = 6;
-/** Old revisions that once stood between two objects of a cluster that has run for long. More make no difference. */
+/** Compacted revisions between two live objects in a long-running cluster. A higher number makes no difference. */
 const OLD_NEIGHBOURS = 6;
 /** A deleted object leaves a revision with its key only. */
 const TOMBSTONE_BYTES = 60;
@@ -60,11 +60,11 @@ const TOMBSTONE_BYTES = 60;
 interface PageUseOptions {
   readonly compactEveryS: number;
   readonly random: Random;
-  /** The objects were written one after the other, as after a restore or a defragmentation. */
+  /** The objects were written in bulk, as by a restore or a defragmentation. */
   readonly isPacked?: boolean;
 }
 
-/** The size of a database per byte of its revisions, just before a compaction, when the history is longest. */
+/** Database bytes per byte of revisions, just before a compaction, when the history is longest. */
 export interface PageUse {
   /** Pages in use. */
   readonly used: number;
@@ -90,7 +90,7 @@ export function pageUse(kinds: readonly WrittenKind[], options: PageUseOptions):
   return stream.use();
 }
 
-/** Writes to a scaled-down etcd, and the leaves of its database. */
+/** Simulates the writes to a scaled-down etcd, and the leaves of its database. */
 class Stream {
   private readonly kinds: readonly WrittenKind[];
   private readonly scale: number;
@@ -122,7 +122,7 @@ class Stream {
     }
   }
 
-  /** Removes them, and the pages that they needed at the same time only here. */
+  /** Compacts the filler revisions and rebuilds the file, because a real cluster never held them all at once. */
   forgetNeighbours(): void {
     this.compact();
     this.file = new PageFile();
@@ -169,7 +169,7 @@ class Stream {
     if (++this.uncommitted >= this.writesPerCommit) this.commit();
   }
 
-  /** Writes the last leaf, which all new revisions are in. */
+  /** Writes the last leaf, which holds all new revisions. */
   private commit(): void {
     this.uncommitted = 0;
     this.file.release();
@@ -189,7 +189,7 @@ class Stream {
   compact(): void {
     this.commit();
     const kept: Leaf[] = [];
-    // Leaves of the present transaction. Only at its end bbolt splits them and gives them pages.
+    // Leaves of the current transaction. bbolt splits them and allocates their pages only when it commits.
     let open: Leaf[] = [];
     const commit = (): void => {
       for (const leaf of open) kept.push(...(leaf.span === undefined ? this.written(leaf) : [leaf]));
@@ -234,13 +234,13 @@ class Stream {
   }
 }
 
-/** etcd deletes this many revisions in one transaction of bbolt. */
+/** etcd deletes this many revisions per bbolt transaction. */
 const COMPACTION_BATCH = 1_000;
 
-/** The pages of the file, with the free ones. Follows bbolt's `hashmap` freelist, which etcd uses. */
+/** Page allocation in the database file. Follows bbolt's `hashmap` freelist, which etcd uses. */
 class PageFile {
   pages = 0;
-  /** Start and length of each free span, and its start by the page after it. */
+  /** Free spans, indexed by their start, by the page after their end, and by their length. */
   private readonly lengths = new Map<number, number>();
   private readonly before = new Map<number, number>();
   private readonly bySize = new Map<number, Set<number>>();
@@ -253,7 +253,7 @@ class PageFile {
     return { start: this.pages - pages, pages };
   }
 
-  /** A span of exactly this size, or the beginning of any larger one. */
+  /** Takes a free span of exactly this size, or the beginning of a larger one. */
   private take(pages: number): number | undefined {
     const size = this.bySize.has(pages) ? pages : [...this.bySize.keys()].find((one) => one > pages);
     if (size === undefined) return undefined;
@@ -263,7 +263,7 @@ class PageFile {
     return start;
   }
 
-  /** Joins the span with its free neighbours. */
+  /** Merges the span with its free neighbors. */
   private add(start: number, pages: number): void {
     const after = this.lengths.get(start + pages);
     if (after !== undefined) this.remove(start + pages, after);
@@ -292,7 +292,7 @@ class PageFile {
     if (span !== undefined) this.pending.push(span);
   }
 
-  /** Pages can be used again after the transaction that freed them. */
+  /** Makes freed pages reusable, which bbolt does after the transaction that freed them. */
   release(): void {
     for (const { start, pages } of this.pending) this.add(start, pages);
     this.pending = [];
@@ -337,7 +337,7 @@ function split({ revisions, bytes }: Leaf): Leaf[] {
   return [...parts, { revisions: revisions.slice(from), bytes: left }];
 }
 
-/** Draws an index by its weight. A cluster can have thousands of kinds, so it bisects. */
+/** Draws a weighted random index. Uses binary search, because a cluster can have thousands of resource types. */
 function picker(weights: readonly number[]): (random: Random) => number {
   let total = 0;
   const ends = weights.map((weight) => (total += weight));

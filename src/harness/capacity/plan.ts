@@ -1,4 +1,4 @@
-/** The plan for a cluster: what its etcd needs, which disks carry it, how far it can grow, and what makes it smaller. */
+/** Computes a plan: resource requirements, suitable disks, scaling limits, and ways to free space. */
 import { UsageError } from '../../common/base/errors.ts';
 import { providerOf, PROVIDERS, type PriceList, type ProviderName } from '../../common/disk-models/index.ts';
 import { retentionValue } from '../judge/capacity.ts';
@@ -32,28 +32,28 @@ import type { Estimate, ManagedProvider, Plan } from '../results/plan.ts';
 
 export interface PlanOptions {
   readonly cluster: Cluster;
-  /** Where the description comes from, for readers. */
+  /** A description of the input source, for the report. */
   readonly source: string;
   readonly objects?: readonly GivenObjects[];
   readonly disks: readonly Candidate[];
   readonly provider?: ProviderName | undefined;
   /** The service that runs this etcd. `cluster.present` then has its quota. */
   readonly managed?: ManagedProvider | undefined;
-  /** By default the list prices of the provider of the disks, or else of AWS. */
+  /** Defaults to the list prices of the disks' provider, or else of AWS. */
   readonly prices?: PriceList | undefined;
-  /** The order is for the end of this time. */
+  /** The planning horizon. */
   readonly months?: number;
   readonly peerRttMs?: number | undefined;
   readonly isStrict?: boolean | undefined;
-  /** How much the cluster grows in a month: 0.05 is 5 %. */
+  /** The monthly growth rate: 0.05 is 5%. */
   readonly growthPerMonth: number;
   readonly nowMs: number;
   readonly target?: Size | undefined;
   readonly isJobDurationGiven?: boolean;
   readonly isCompactionGiven?: boolean;
-  /** The quota of members that a run has started; null if etcdmark chose it. It is stored, but is not the user's. */
+  /** The quota of the members that a run started; null if etcdmark chose it. It is stored, but does not count as the current quota. */
   readonly testedQuotaBytes?: number | null | undefined;
-  /** What the search of a run has shown for this cluster. */
+  /** The result of a run's knee search for this cluster. */
   readonly headroom?: Headroom | undefined;
 }
 
@@ -67,7 +67,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const named = disks.flatMap(({ name, confidence }) => (confidence === 'measured' ? [] : name));
   const { months = USUAL_HORIZON.months, provider = providerOf(named) } = options;
   const listed = PROVIDERS[provider ?? 'aws'].prices;
-  // A plan for named disks has always had the region and date of a list, even if none of them is on it.
+  // For compatibility, a plan for named disks always has a price list's region and date, even if none of the disks is on that list.
   const { prices = (listed.region ?? options.provider) ? listed : PROVIDERS.aws.prices } = options;
   const growthAfter = (month: number): number => (1 + growthPerMonth) ** month;
   const compacted = withRetention(options.cluster, growthAfter(months));
@@ -85,7 +85,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   };
   const now = orderFor(cluster, overheadNow, ordering);
   if (!(now.databaseBytes.value > 0)) throw new UsageError(nothing);
-  // Everything that is said about growth is said about the planned cluster, which may have more pods for each node.
+  // All forecasts apply to the --what-if cluster, which may have more pods per node.
   const planned = target === undefined ? cluster : resized(cluster, target);
   const overhead = target === undefined ? overheadNow : overheadOf(planned);
   const then = target === undefined ? now : orderFor(planned, overhead, ordering);
@@ -103,7 +103,7 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   const limit = limitOf(grown(planned, ordering.growth), sizing);
   const untilLimit = limit.id === 'databaseBytes' ? growthTo(limit.needed).value : limit.needed / planned[limit.id];
   const alertBytes = alertBytesOf(sizing);
-  // The plan keeps a quota below etcd's largest only while the high end of the estimate stays under its alert.
+  // A quota below the maximum is sufficient only while the high estimate stays under its alert threshold.
   const untilQuota = alertBytes < MAX_DATABASE_BYTES ? growthTo(alertBytes).low : Infinity;
   const fit = jobsFit(planned, overhead, ordering.growth, [then.quotaBytes.value, sizing.quotaBytes]);
   const { currentQuotaBytes } = sizing;
@@ -161,21 +161,24 @@ export function computePlan(options: PlanOptions): ComputedPlan {
   };
 }
 
-/** What a plan without growth orders for. */
+/** The disk load of the cluster at its current size. */
 export function todaysLoad(given: Cluster): DiskLoad {
   assertPlannable({ cluster: given, disks: [], growthPerMonth: 0 });
   const overhead = overheadOf(given);
   return diskLoadOf(completed(given, [], overhead), overhead);
 }
 
-/** The sizing that leaves room for the usual growth. */
+/** Sizes the cluster for the default horizon and growth rate. */
 export function usualSizing(given: Cluster): Sizing {
   const cluster = withRetention(given, USUAL_GROWTH);
   const overhead = overheadOf(cluster);
   return sizeCluster(completed(cluster, [], overhead), overhead, USUAL_GROWTH);
 }
 
-/** The rate of jobs follows from their duration, which has no range, but can be a hundred times the default. */
+/**
+ * The assumed input with the largest effect. The job duration is a special case: it has no range, but determines the job rate and can be a
+ * hundred times the default.
+ */
 function mainAssumption(cluster: Cluster, overhead: Overhead, isDurationGiven = false): string | undefined {
   const inputs: Figure[] = [];
   const { value } = estimate(databaseOf(cluster, overhead), (figure) => inputs.push(figure));
@@ -186,7 +189,10 @@ function mainAssumption(cluster: Cluster, overhead: Overhead, isDurationGiven = 
   return inputs.find(({ origin }) => origin === 'assumed')?.name;
 }
 
-/** Given objects explain a measured file as far as they can. What is beyond the file is still to come, so it is not scaled down. */
+/**
+ * Adds the --object types, and calibrates against the measured file size. Objects that exceed the file are yet to be created, so they are
+ * not scaled down.
+ */
 function completed(cluster: Cluster, objects: readonly GivenObjects[], overhead: Overhead): Cluster {
   const whole = withObjects(cluster, objects);
   const isMore = objects.length > 0 && sizeAt(whole, overhead, 1).value > (cluster.measured?.fileBytes ?? 0);
@@ -195,7 +201,7 @@ function completed(cluster: Cluster, objects: readonly GivenObjects[], overhead:
 
 function inputsOf({ cluster, objects = [], peerRttMs, isCompactionGiven }: PlanOptions): Input[] {
   const { inputs = [], measured, burstFactor = 0, ratesOrigin = 'assumed' } = cluster;
-  // Only a profile or a history has stronger bursts than usual, and they come from where its rates do.
+  // Only a profile or Prometheus data can show larger bursts than the default, so such bursts have the same origin as the rates.
   const burstOrigin = burstFactor < USUAL_BURST_FACTOR ? 'assumed' : ratesOrigin;
   return [
     ...(measured
@@ -229,7 +235,7 @@ function inputsOf({ cluster, objects = [], peerRttMs, isCompactionGiven }: PlanO
   ];
 }
 
-/** In a cluster that exists, a value is only pasted if the present one is known. */
+/** For an existing cluster, a snippet sets a value only if the current value is known. */
 function settingsOf({ present, settings = {} }: Cluster, needs: ComputedNeeds, rttMs: number): Plan['settings'] {
   const onlyDisk = needs.disks.length === 1 ? needs.disks[0] : undefined;
   const { heartbeatMs, electionMs } = plannedTimeouts(
@@ -262,7 +268,7 @@ const MAX_FORECAST_MONTHS = 240;
 /** 1,000 years, which keeps a date's year at four digits. */
 const MAX_PRINTABLE_MONTHS = 12_000;
 
-/** Whole months are those of the calendar. */
+/** The date `months` from now. Whole months are calendar months. */
 function dayAfter(nowMs: number, months: number): string {
   const now = new Date(nowMs);
   const [year, month] = [now.getUTCFullYear(), now.getUTCMonth() + Math.floor(months)];
@@ -270,7 +276,7 @@ function dayAfter(nowMs: number, months: number): string {
   return new Date(dayMs + (months % 1) * MONTH_MS).toISOString().slice(0, 10);
 }
 
-/** The day on which the cluster is that many times larger. */
+/** The date on which the cluster has grown by `factor`. */
 function dayOfGrowth(factor: number, growthPerMonth: number, nowMs: number, maxMonths: number): string | null {
   if (factor <= 1) return dayAfter(nowMs, 0);
   const months = Math.log(factor) / Math.log(1 + growthPerMonth);

@@ -1,6 +1,6 @@
 /**
- * JSON fields of a plan that describe the smallest quota for the estimate. Released programs read them. No rule and no report does:
- * those use `order.sizing`.
+ * Legacy JSON fields that describe the minimum quota for the estimate, kept for programs that read them. Rules and reports use
+ * `order.sizing` instead.
  */
 import { DATABASE_COPIES, quotaFor } from '../judge/sizing.ts';
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';

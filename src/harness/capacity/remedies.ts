@@ -1,13 +1,13 @@
-/** What makes a database smaller. */
+/** Estimates how much space each remedy frees. */
 import { type Remedy, worthwhile } from '../judge/plan/index.ts';
 import { EVENT_TTL_S, none, type Cluster, type ObjectKind } from './cluster.ts';
 import { readValue } from './estimate.ts';
 import { databaseOf, type Overhead } from './needs.ts';
 
-/** Assumed: events must last until somebody looks, and a paged list must end before its revision is compacted. */
+/** Assumed lower bounds: events must last until someone reads them, and a paginated list must finish before its revision is compacted. */
 const SHORTEST = { eventTtlS: 900, compactEveryS: 60 };
 
-/** Changes that make the database smaller, in the order of what they cost: flags first, then the applications. */
+/** Ways to reduce the database size, easiest first: flags before application changes. */
 export function remediesFor(cluster: Cluster, overhead: Overhead, largest: string): Remedy[] {
   const bytesOf = (one: Cluster): number => databaseOf({ ...one, present: undefined }, overhead)(readValue);
   const before = bytesOf(cluster);
@@ -15,7 +15,7 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
     ...cluster,
     kinds: cluster.kinds.map((kind) => (kind.name === name ? { ...kind, ...change(kind) } : kind)),
   });
-  // A setting that is already as short would save nothing, and drops out below.
+  // A setting that is already this short saves nothing, and is filtered out below.
   const ttlS = eventTtlOf(cluster);
   const keptShare = Math.min(1, SHORTEST.eventTtlS / ttlS);
   const compactEveryS = Math.max(SHORTEST.compactEveryS, Math.ceil(cluster.compactEveryS / 2));
@@ -44,7 +44,7 @@ export function remediesFor(cluster: Cluster, overhead: Overhead, largest: strin
   );
 }
 
-/** No source tells the flag, but few events for their rate show that it is below the default. */
+/** The event TTL. If it is unknown, a low event count relative to the event rate shows that it is below the default. */
 function eventTtlOf({ eventTtlS, kinds }: Cluster): number {
   const events = kinds.find(({ name }) => name === 'events');
   const lifeS = events && events.count(readValue) / events.createsPerS(readValue);

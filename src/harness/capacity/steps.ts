@@ -1,4 +1,4 @@
-/** What money buys: the same disk with more and more IOPS, and what etcd would feel on it. */
+/** IOPS vs. cost: the predicted latency and price of one disk type at increasing IOPS. */
 import type { Speed } from '../../common/disk-models/index.ts';
 import { diskNeed, feltOn, writesOf } from '../judge/plan/index.ts';
 import { type Demand, orderable, priceOf, type Sized } from './disks.ts';
@@ -9,7 +9,7 @@ type Order = ClusterNeeds['order'];
 const STEPS = 4;
 const CURVE_POINTS = 40;
 
-/** Only the IOPS change: the size and the throughput are those of the order, or what the provider asks for beside them. */
+/** Varies only the IOPS. Size and throughput stay as recommended, unless the provider requires more for those IOPS. */
 export function stepsOf(disk: Sized | undefined, demand: Demand): Pick<Order, 'steps' | 'byIops'> {
   const { load } = demand;
   const savedS = disk?.savedS ?? 0;
@@ -26,7 +26,7 @@ export function stepsOf(disk: Sized | undefined, demand: Demand): Pick<Order, 's
     const pricePerMonth = volume ? priceOf(volume, order, demand) : null;
     return { ...feltAt(volume?.sized ?? { ...order, iops }), pricePerMonth };
   };
-  // The user's own volume can have less than is recommended.
+  // The current volume can have fewer IOPS than recommended.
   const highest = stepAt(Math.max(order.iops, need.iops));
   const larger = [2, 4, 8].map((factor) => stepAt(factor * highest.iops));
   const all = [stepAt(need.minimum.iops), stepAt(order.iops), highest, ...larger];

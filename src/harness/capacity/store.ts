@@ -1,4 +1,4 @@
-/** Whose keys an etcd holds: those of Kubernetes, or of another program such as Patroni or APISIX. Those need not compact it. */
+/** Detects whether an etcd holds Kubernetes data or that of another application, such as Patroni or APISIX, which may never compact it. */
 import { ApiError } from '../../common/api/index.ts';
 import { type ByteString, prefixEnd } from '../../common/base/bytes.ts';
 import { OperationError } from '../../common/base/errors.ts';
@@ -13,20 +13,20 @@ import { areOfKubernetes, resourceOfPath, textOfKey } from '../cluster/resources
 type Ranges = Pick<ControlClient, 'range'>;
 
 export interface Store {
-  /** Empty for all keys. */
+  /** The common key prefix. An empty root matches all keys. */
   readonly root: ByteString;
   readonly isKubernetes: boolean;
   readonly kinds: readonly Kind[];
 }
 
-/** Keys without a kind. */
+/** The resource type of keys that cannot be classified. */
 export const OTHER_KIND = 'other';
-/** Assumed: more directories than these are names, not kinds. */
+/** Assumed: with more directories than this, they are object names rather than resource types. */
 export const MOST_KINDS = 30;
 export const NO_KEYS =
   'this etcd has no keys, so its workload cannot be estimated: use etcdmark plan with --nodes N or --profile';
 
-/** The kind of the object with this key, without anything else from the key. */
+/** The resource type of a key. Reveals no other part of the key. */
 export function kindOfKey(key: ByteString, keyPrefix: string): string {
   return placeOfKey(key, { root: keyPrefix, isKubernetes: false }).kind;
 }
@@ -37,7 +37,7 @@ export interface Place {
   readonly name?: string;
 }
 
-/** Only objects of Kubernetes have a name: the keys of another program can be secrets. */
+/** Splits a key into type, namespace and name. Only Kubernetes objects get a name, because other applications' keys can be secrets. */
 export function placeOfKey(key: ByteString, store: Pick<Store, 'root' | 'isKubernetes'>): Place {
   const root = objectRoots(store.root).find((one) => key.startsWith(one));
   const path = root && kindPrefix(key, root)?.slice(root.length, -1);
@@ -50,8 +50,8 @@ export function placeOfKey(key: ByteString, store: Pick<Store, 'root' | 'isKuber
 }
 
 /**
- * Source: the default prefixes of APISIX, Calico, Cilium, CoreDNS, Patroni and Vitess. The directories of any other program can be
- * named after sessions or tokens, so they are kinds only if the user names their prefix.
+ * The default prefixes of APISIX, Calico, Cilium, CoreDNS, Patroni and Vitess. Other applications may name directories after sessions or
+ * tokens, so their directories count as resource types only if the user specifies the prefix.
  */
 const ROOTS_WITH_KINDS = ['/apisix/', '/calico/', 'cilium/', '/skydns/', '/service/', '/vitess/'];
 
@@ -59,12 +59,12 @@ export function hasKnownKinds(root: ByteString): boolean {
   return ROOTS_WITH_KINDS.includes(root);
 }
 
-/** `/service/` of `/service/pg/leader`; empty if the key has no directory. */
+/** Returns `/service/` for `/service/pg/leader`, or an empty string if the key has no directory. */
 export function firstDirectory(key: ByteString): ByteString {
   return /^\/?[^/]+\//.exec(key)?.[0] ?? '';
 }
 
-/** etcd refuses an empty key. */
+/** The range of all keys under `root`. etcd rejects an empty key, so an empty root starts at `\0`. */
 export function rangeBelow(root: ByteString): { key: ByteString; rangeEnd: ByteString } {
   return { key: root || '\0', rangeEnd: prefixEnd(root) };
 }
@@ -76,7 +76,7 @@ export async function findStore(control: Ranges, given?: string): Promise<Store>
   const { prefix, unknown } = await findKubernetesPrefix(control, given);
   const search = prefix !== undefined && prefix === given ? await findKubernetesPrefix(control) : { prefix, unknown };
   if (prefix !== undefined && (search.prefix ?? search.unknown) !== undefined) {
-    // A single key below the root is no kind.
+    // A single key directly under the root is not a resource type.
     const kinds = (await countKinds(control, prefix)).filter((kind) => kind.prefix.endsWith('/'));
     if (areOfKubernetes(kinds.map(({ name }) => name))) return { root: prefix, isKubernetes: true, kinds };
   }
@@ -96,12 +96,12 @@ export async function findStore(control: Ranges, given?: string): Promise<Store>
   return { root, isKubernetes: false, kinds: hasKinds ? kinds : [{ name: OTHER_KIND, prefix: root, count }] };
 }
 
-/** The directory whose subdirectories are the kinds; empty if the keys have none. */
+/** The directory whose subdirectories are the resource types; empty if there are none. */
 export function rootOfKinds({ root, kinds }: Store): ByteString {
   return kinds[0]!.prefix === root ? '' : root;
 }
 
-/** The revision up to which the history is gone; 0 if it was never compacted. */
+/** The last compacted revision, or 0 if etcd was never compacted. */
 export async function compactedRevision(control: Ranges, root: ByteString, newest: number): Promise<number> {
   let [gone, kept] = [0, newest];
   while (kept - gone > 1) {
@@ -117,13 +117,16 @@ export async function compactedRevision(control: Ranges, root: ByteString, newes
   return gone === 0 ? 0 : kept;
 }
 
-/** The retention of an etcd that nothing is known to compact. */
+/** The retention to assume when no compaction was observed. */
 export const NO_COMPACTION = { everyS: UNKNOWN_RETENTION_S, isSeen: false };
-/** Assumed: a longer history was last compacted by hand. */
+/** Assumed: a history older than this was compacted manually, not periodically. */
 const LONGEST_RETENTION_S = 7 * 86_400;
 const LEAST_RETENTION_S = 60;
 
-/** For an etcd without Kubernetes. `historyS` is the age of its history: undefined if it was never compacted, Infinity without writes. */
+/**
+ * Infers the retention of an etcd without Kubernetes. `historyS` is the age of its history: undefined if never compacted, Infinity without
+ * writes.
+ */
 export function retentionOf(
   historyS: number | undefined,
 ): Required<Pick<Observed, 'retention'>> & { warnings: string[] } {

@@ -1,4 +1,4 @@
-/** The writes to a running etcd, as a watch shows them. */
+/** Observes the writes to a running etcd through a watch. */
 import { EventType, type KeyValue } from '../../common/api/index.ts';
 import type { Clock } from '../../common/base/clock.ts';
 import { OperationError } from '../../common/base/errors.ts';
@@ -11,7 +11,7 @@ interface Write {
   readonly change: 'create' | 'update' | 'delete';
   readonly valueBytes: number;
   readonly hasLease: boolean;
-  /** Its value must reach no output. */
+  /** The value may be secret, and must never appear in any output. */
   readonly kv: KeyValue;
 }
 

@@ -13,12 +13,12 @@ export type CapacityGround =
   | Ruling<'planned-quota' | 'present-size' | 'lasting-load' | 'request-rate', { measured: number }>
   | Ruling<'quota' | 'uncompacted' | 'wal', { sizing: Sizing }>;
 
-/** `needed` is the smallest quota that holds the estimate. Only the JSON field `need` shows it. */
+/** `needed` is the minimum quota for the estimate. Only the JSON field `need` shows it. */
 export type QuotaNeed = Ruling<'quota', { needed: number; sizing: Sizing }>;
 
 type QuotaSetting = SettingAdvice<'quota-backend-bytes', CapacityGround> & {
   readonly need: QuotaNeed;
-  /** The quota for a database that is measured below each size. Set only if it was not measured. */
+  /** The quota to set if the database turns out to be below each size. Set only if the size was not measured. */
   readonly cases?: readonly { readonly belowBytes: number; readonly recommended: number }[];
 };
 
@@ -38,7 +38,7 @@ export function capacity(context: Case): CapacityAdvice[] {
   return [quota(context, sizing), retention(context, sizing), snapshotCount(context, sizing)];
 }
 
-/** For a run whose objects are unknown: a partial one, or one of an early release. Those releases had only Kubernetes workloads. */
+/** Sizes a run whose objects are unknown: a partial run, or one from an early release, which had only Kubernetes workloads. */
 export function sizingWithoutWorkload({ run, facts }: Case): Sizing {
   const { target, cluster } = run;
   const { plannedQuotaBytes = 0, expectedDbBytes = 0, horizon } = facts;

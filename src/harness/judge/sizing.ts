@@ -1,4 +1,9 @@
-/** Sizes one etcd member: its quota, its WAL, and the volume that holds both. Every command uses these rules. */
+/**
+ * Sizes one etcd member: its quota, its WAL, and the volume that holds both. Every command uses these rules.
+ *
+ * Three quotas appear here: the current quota of an existing etcd, the recommended quota (`Sizing.quotaBytes`), and the maximum quota that
+ * etcd recommends (`quotaMax`).
+ */
 import { SEGMENT_BYTES } from '../../common/api/limits.ts';
 import type { Sizing } from '../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
@@ -7,12 +12,12 @@ import { sizeWal, type WalInput } from './wal.ts';
 const GIB = 2 ** 30;
 const { quotaDefault, quotaMax, quotaFullShare } = DEFAULT_THRESHOLDS;
 
-/** A larger database triggers the alert of the largest quota that etcd recommends. */
+/** The alert threshold of the maximum quota. */
 export const MAX_DATABASE_BYTES = quotaFullShare.value * quotaMax.value;
 
-/** What is known of an existing etcd. */
+/** The database size and current quota of an existing etcd. */
 export interface PresentDatabase {
-  /** The file, including its free pages. etcd compares this with the quota. */
+  /** The file size, including free pages. etcd compares this with the quota. */
   readonly fileBytes?: number | undefined;
   readonly quotaBytes?: number | undefined;
   /** A managed service runs this etcd, so the user cannot change `quotaBytes`. */
@@ -51,7 +56,7 @@ export function sizeEtcd(input: SizingInput): Sizing {
   });
 }
 
-/** The sizing of a Kubernetes cluster of which only the database size is known. */
+/** Sizes a Kubernetes cluster from its database size alone. */
 export function sizeDatabase(databaseBytes: number, isMeasured: boolean): Sizing {
   const statedFileBytes = isMeasured ? databaseBytes : undefined;
   const sizes = { databaseBytes, peakBytes: databaseBytes, statedFileBytes };
@@ -59,9 +64,9 @@ export function sizeDatabase(databaseBytes: number, isMeasured: boolean): Sizing
 }
 
 /**
- * The quota keeps the database below its alert, up to etcd's recommended maximum. An unmeasured Kubernetes cluster always gets that
- * maximum, because custom resources can be most of a database. The current quota is never lowered, and the current file always fits.
- * The quota of a managed etcd stays as it is.
+ * Chooses the recommended quota, which keeps the database below the alert threshold, up to the maximum quota. An unmeasured Kubernetes
+ * cluster always gets the maximum, because custom resources can be most of a database. The current quota is never lowered, and the current
+ * file always fits. A managed etcd keeps its quota.
  */
 function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReason'> {
   const { peakBytes, isKubernetes, isMeasured, present, statedFileBytes = 0 } = input;
@@ -74,10 +79,10 @@ function chooseQuota(input: SizingInput): Pick<Sizing, 'quotaBytes' | 'quotaReas
   return { quotaBytes, quotaReason: quotaBytes > forDatabase ? 'custom-resources' : 'maximum' };
 }
 
-/** The smallest usual quota whose alert is above `databaseBytes` and the current file. A current quota that qualifies is kept. */
+/** The smallest standard quota whose alert threshold is above `databaseBytes` and the current file. A current quota that qualifies is kept. */
 export function quotaFor(databaseBytes: number, { fileBytes = 0, quotaBytes = 0 }: PresentDatabase = {}): number {
   const bytes = Math.max(databaseBytes, fileBytes);
-  // From etcd's recommended maximum on, the remedy for little room is a smaller database.
+  // At or above the maximum quota, the remedy is to shrink the database rather than raise the quota.
   if (quotaBytes >= quotaMax.value && bytes < quotaBytes) return quotaBytes;
   const fits = (quota: number): boolean => quota > 0 && !isNearQuota(bytes, quota);
   const step = quotaDefault.value;
@@ -89,7 +94,10 @@ export function isNearQuota(fileBytes: number, quotaBytes: number, { quotaFullSh
   return quotaBytes > 0 && fileBytes >= quotaBytes * quotaFullShare.value;
 }
 
-/** An unused quota costs nothing, so the quota covers the high end of an estimate, as far as etcd's recommended maximum does. */
+/**
+ * The database size to choose the quota for. Unused quota costs nothing, so this is the high estimate, capped at what the maximum quota
+ * holds.
+ */
 export function peakOf({ value, high }: Readonly<Record<'value' | 'high', number>>): number {
   return Math.max(value, Math.min(high, MAX_DATABASE_BYTES - 1));
 }
@@ -99,7 +107,7 @@ export function maxDatabaseBytes({ quotaBytes, quotaReason }: Pick<Sizing, 'quot
   return quotaReason === 'fixed' ? quotaFullShare.value * quotaBytes : MAX_DATABASE_BYTES;
 }
 
-/** The size at which the database needs attention: the alert of its quota, or of the largest quota that etcd recommends. */
+/** The alert threshold of the recommended quota or of the maximum quota, whichever is lower. */
 export function alertBytesOf(sizing: Pick<Sizing, 'quotaBytes' | 'quotaReason'>): number {
   return Math.min(quotaFullShare.value * sizing.quotaBytes, maxDatabaseBytes(sizing));
 }
@@ -113,27 +121,27 @@ export function chooseRetention(peakBytesWith: (retentionS: number) => number, p
   return RETENTIONS_S[quotas.findIndex((quotaBytes) => quotaBytes <= quotas.at(-1)!)]!;
 }
 
-/** A defragmentation, and a snapshot from the leader, write a second database beside the first. */
+/** Defragmentation and snapshot transfer each write a second copy of the database. */
 export const DATABASE_COPIES = 2;
 /** etcd keeps at least five segments, and preallocates one more. */
 export const IDLE_WAL_BYTES = 6 * SEGMENT_BYTES;
-/** Assumed: the filesystem keeps the rest for its metadata and for root. */
+/** Assumed: the filesystem reserves the rest for metadata and for root. */
 export const USABLE_SHARE = 0.9;
 const VOLUME_STEP_BYTES = 10 * GIB;
 
-/** etcd may fill its quota, and only a defragmentation clears the alarm. */
+/** The minimum volume size for a quota. etcd may fill the quota, and clearing the alarm then requires a defragmentation. */
 export function spaceFor(quotaBytes: number, walBytes = IDLE_WAL_BYTES): number {
   return DATABASE_COPIES * quotaBytes + walBytes;
 }
 
-/** The recommended volume also has room for the filesystem, or for one backup of the database if that is more. */
+/** Adds the volume sizes. The recommended size leaves room for the filesystem, or for one backup if that is larger. */
 export function withVolume(sizing: Omit<Sizing, 'minVolumeBytes' | 'volumeBytes'>): Sizing {
   const minVolumeBytes = spaceFor(sizing.quotaBytes, sizing.walBytes);
   const bytes = Math.max(minVolumeBytes / USABLE_SHARE, minVolumeBytes + sizing.databaseBytes);
   return { ...sizing, minVolumeBytes, volumeBytes: VOLUME_STEP_BYTES * Math.ceil(bytes / VOLUME_STEP_BYTES) };
 }
 
-/** One sizing for an etcd that must handle each of these workloads. */
+/** Merges sizings into one that covers all of their workloads. */
 export function combineSizings(sizings: readonly [Sizing, ...Sizing[]]): Sizing {
   const first = (order: (a: Sizing, b: Sizing) => number): Sizing => sizings.toSorted(order)[0]!;
   const highest = (key: 'databaseBytes' | 'peakBytes' | 'walBytes'): number => first((a, b) => b[key] - a[key])[key];

@@ -51,14 +51,14 @@ export function sizeWal(input: WalInput): Pick<Sizing, 'snapshotCount' | 'replac
 
 function peakWalBytes(snapshotCount: number, input: WalInput): number {
   const segmentsFor = (bytes: number): number => Math.ceil(bytes / SEGMENT_BYTES);
-  // A snapshot falls within a segment, which stays too.
+  // The segment that contains the snapshot is kept too.
   const kept = Math.max(KEPT_SEGMENTS, segmentsFor(loggedBytes(snapshotCount, input)) + 1);
   const unpurged = Math.max(1, segmentsFor(PURGE_INTERVAL_S * input.walBytesPerS));
   const preallocatedBytes = SEGMENT_BYTES;
   return Math.ceil((kept + unpurged) * (SEGMENT_BYTES + loggedBytes(BATCH_ENTRIES, input)) + preallocatedBytes);
 }
 
-/** The size of this many consecutive entries. */
+/** The total size of `entries` consecutive WAL entries. */
 function loggedBytes(entries: number, { writesPerS, walBytesPerS, objects = [] }: WalInput): number {
   const usualBytes = writesPerS > 0 ? (entries * walBytesPerS) / writesPerS : 0;
   return objects.reduce(

@@ -1,4 +1,4 @@
-/** Gives a plan of an earlier release today's shape. Its own figures stay. */
+/** Upgrades a plan from an earlier release to the current schema, without changing its figures. */
 import { plannedSize } from '../judge/plan/chosen.ts';
 import { IDLE_WAL_BYTES, MAX_DATABASE_BYTES, spaceFor, withVolume } from '../judge/sizing.ts';
 import { defaultSnapshotCount } from '../judge/wal.ts';
@@ -24,7 +24,7 @@ export function upgradedPlan(stored: Plan): Plan {
   };
 }
 
-/** Earlier releases stored only the words for an input. */
+/** Earlier releases stored an input's name without its id. */
 function withInputId(input: Plan['inputs'][number]): Plan['inputs'][number] {
   return input.name.startsWith('a round trip') ? { ...input, id: input.id ?? 'round-trip' } : input;
 }

@@ -1,4 +1,4 @@
-/** Computes a plan, and has it worded. */
+/** Computes a plan and adds its messages. */
 import { planResult } from '../assemble/plan.ts';
 import { computePlan, type PlanOptions } from '../capacity/index.ts';
 import type { Plan } from '../results/plan.ts';

@@ -1,4 +1,4 @@
-/** The cluster that a plan is for, from whichever source was named. */
+/** Builds the cluster model of a plan from the selected input source. */
 import { errorMessage, OperationError, UsageError } from '../../common/base/errors.ts';
 import { COUNT, parseQuantity } from '../../common/base/units.ts';
 import type { DiskModel } from '../../common/disk-models/index.ts';
@@ -42,7 +42,7 @@ import { historyOf } from './prometheus-options.ts';
 import { connectionSettings, DEFAULT_MEMBERS } from './target-options.ts';
 import { type ClusterArguments, heaviestOf, OF_LOAD, profileNamesOf, profilesOf, without } from './your-cluster.ts';
 
-/** The cluster, and what else its source has measured. */
+/** The cluster model, and any other measurements from its source. */
 interface Described extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs' | 'headroom' | 'testedQuotaBytes'> {
   readonly stated?: StatedCluster | undefined;
   readonly version?: string | undefined;
@@ -52,10 +52,10 @@ interface Described extends Pick<PlanOptions, 'cluster' | 'source' | 'peerRttMs'
 
 const HISTORY_S = 30 * 86_400;
 
-/** What is seen of a cluster that exists beats a description of it. */
+/** Rejects conflicting input sources. An observed cluster takes precedence over a description in `etcdmark.yaml`. */
 export function withOneSource(args: PlanArguments, context: TaskContext): PlanArguments {
   const flagsOf = (...names: (keyof PlanArguments)[]): string[] => givenFlags(PLAN_OPTIONS, args, ...names);
-  // --prometheus can add to what another source shows.
+  // --prometheus can be combined with any of these sources.
   const real = flagsOf('apiserver', 'snapshot', 'endpoints');
   const [first, second] = [...(real.length > 0 ? real : flagsOf('prometheus')), ...flagsOf('run')];
   if (second !== undefined) throw new UsageError(`${first} and ${second} cannot be combined: remove one of them`);
@@ -76,7 +76,7 @@ export function withOneSource(args: PlanArguments, context: TaskContext): PlanAr
   const [period] = flagsOf('sinceS', 'untilMs');
   if (period !== undefined && args.prometheus === undefined) throw new UsageError(`${period} needs --prometheus URL`);
   if (first === undefined) return args;
-  // A typed size asks what the cluster would need with it.
+  // A --database-size on the command line is a what-if question, so it is kept.
   const names = context.presetFlags?.includes('--database-size') ? [...OF_LOAD, 'databaseBytes' as const] : OF_LOAD;
   return without(args, names, context, (flag) =>
     flag === '--pods' ? knownText(flag) : `${first} and ${flag} cannot be combined: remove ${flag}`,
@@ -87,7 +87,7 @@ function hasProfile({ profile, set }: PlanArguments): boolean {
   return profile.length + set.length > 0;
 }
 
-/** Undefined unless the plan is for a profile. `name` is what --profile takes. */
+/** The profile to plan for, if any. `name` is a valid --profile value. */
 export function plannedLoad(args: PlanArguments, context: TaskContext): { name: string; profile: Profile } | undefined {
   if (!hasProfile(args)) return undefined;
   const profiles = profilesOf(args, context);
@@ -120,13 +120,13 @@ export async function describedCluster(
   };
 }
 
-/** What `plan` assumes for this size. */
+/** The cluster model that `plan` assumes for these node and pod counts. */
 export function clusterOfSize({ nodes, pods, databaseBytes }: ClusterArguments): Cluster {
   const { cluster } = assumedCluster({ pods }, nodes ?? Math.ceil(pods! / PODS_PER_NODE));
   return withGivenSize(cluster, databaseBytes);
 }
 
-/** What `plan` assumes for this profile. */
+/** The cluster model that `plan` assumes for this profile. */
 export function clusterOfProfile(profile: Profile, databaseBytes: number | undefined): Cluster {
   const observed = observeProfile(profile);
   const settings = { members: DEFAULT_MEMBERS, ...compactionOf(observed) };
@@ -158,7 +158,7 @@ function assumedCluster(
   };
 }
 
-/** The etcd of another program. `makePlan` adds the objects themselves; here they decide the use of pages. */
+/** Models an etcd without Kubernetes. `makePlan` adds the objects later; here they only determine the page overhead. */
 function onlyObjects({ object, compactionInterval }: PlanArguments): Described {
   const kinds = object.map(({ updatesPerS = 0, ...kind }) => ({ ...kind, updatesPerS, createsPerS: 0 }));
   const warnings = ['The plan includes only the objects given with --object. For a Kubernetes cluster, add --nodes.'];
@@ -216,7 +216,7 @@ async function observe(args: PlanArguments, { clock, env, progress, signal }: Ta
   });
 }
 
-/** What a run shows about its disk and about the highest rate of its profile. */
+/** Builds the cluster model from a stored run, including its probed disk and its headroom. */
 export function describedRun(run: Run, compactEveryS?: number): Described {
   const { profile, target, knee, disk, facts } = run;
   return {
@@ -234,7 +234,10 @@ export function describedRun(run: Run, compactEveryS?: number): Described {
   };
 }
 
-/** Earlier releases did not tell a load from its cluster, and the first stored only the command line. */
+/**
+ * The objects of a run's workload. Earlier releases did not separate them from the cluster's objects, and the first stored only the
+ * command line.
+ */
 function storedObjects({ profile: { name, scale }, command, total, facts, cluster }: Run): LoadObjects {
   if (facts?.objects?.parts) return facts.objects;
   if (!profileNames().includes(name) || /\.ya?ml\b/.test(command)) {
@@ -247,7 +250,7 @@ function storedObjects({ profile: { name, scale }, command, total, facts, cluste
     const typed = new RegExp(`${flag}[= ]'?([^\\s']+)`).exec(command)?.[1];
     return typed === undefined ? undefined : Number(typed) || parseQuantity(typed, COUNT, flag);
   });
-  // In the first releases, --nodes left the pods as they were.
+  // In the first releases, --nodes did not change the pod count.
   const usualPods = nodes && loadProfile(name).cluster.pods;
   const size = cluster ? { nodes: cluster.nodes, pods: cluster.pods } : { nodes, pods: pods ?? usualPods, ...scale };
   const profile = fitProfile(loadProfiles([name], { ...size, parameters: cluster?.parameters ?? {} })[0]!, {

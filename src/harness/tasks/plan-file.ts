@@ -1,4 +1,4 @@
-/** --plan and --require-mount, for every job that accepts a volume. */
+/** --plan and --require-mount, shared by the commands that verify a volume. */
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
 import { profileText } from '../profiles/load.ts';
@@ -40,7 +40,7 @@ function resultIn(name: string): Result {
   throw new UsageError(`--plan ${name} ${what}: use the output of etcdmark plan --json`);
 }
 
-/** As --profile takes it. A plan has only the path of a file, which may be that of another folder or machine. */
+/** The plan's profile as a --profile value. A plan stores only the path, which may not exist in this directory or on this host. */
 export function profileOfPlan({ profile }: Plan): string[] {
   if (profile === undefined) return [];
   try {

@@ -1,4 +1,4 @@
-/** The options of a plan. */
+/** Command-line and library options of `plan`. */
 import { UsageError } from '../../common/base/errors.ts';
 import { parseQuantity, SHARE, splitList } from '../../common/base/units.ts';
 import { PROVIDER_NAMES } from '../../common/disk-models/index.ts';
@@ -98,7 +98,7 @@ export const PLAN_OPTIONS = {
   }),
   ...grouped('Running etcd (counts all objects, samples 50 per resource type)', CONNECTION_OPTIONS),
   ...PROMETHEUS_OPTIONS,
-  // The hours that are set for `diagnose` show no growth.
+  // A --since configured for `diagnose` is too short to measure growth, so it is not shared.
   sinceS: { ...PROMETHEUS_OPTIONS.sinceS, isUnshared: true },
   ...grouped('Assumptions for a new cluster', {
     churn: option('--churn', rate, 'Pod creation rate, with --nodes (default: each pod lives about a day)'),

@@ -1,4 +1,4 @@
-/** What an etcd needs for a cluster of a given size, and which disks carry it. */
+/** The `plan` task: sizes etcd for a cluster and evaluates the candidate disks. */
 import { DEFAULT_MAX_REQUEST_BYTES } from '../../common/api/index.ts';
 import { definedOf } from '../../common/base/defined.ts';
 import { UsageError } from '../../common/base/errors.ts';
@@ -100,7 +100,7 @@ function managedDatabase({ present }: Cluster, provider: ManagedProvider, givenB
   return { ...present, quotaBytes, isManaged: true };
 }
 
-/** Undefined if neither --disk nor --provider limits the choice. */
+/** The disks selected by --disk or --provider. Returns undefined if neither is set. */
 function namedDisks(
   disk: string | undefined,
   provider: ProviderName | undefined,
@@ -132,7 +132,7 @@ function oversizedObjects({ object }: PlanArguments): string[] {
     );
 }
 
-/** A load has no nodes of its own, so --what-if asks about a usual cluster beneath it. */
+/** A workload alone has no nodes to scale, so --what-if nodes or pods adds a typical cluster to it. */
 function withNodes(cluster: Cluster, { whatIf }: PlanArguments): Cluster {
   if (!isOnlyLoad(cluster) || (whatIf?.nodes ?? whatIf?.pods) === undefined) return cluster;
   const nodes = cluster.nodes || 1;
@@ -143,7 +143,7 @@ function originOf(given: unknown, measured: unknown): Input['origin'] {
   return given !== undefined ? 'given' : measured !== undefined ? 'measured' : 'assumed';
 }
 
-/** Everything grows in proportion, so there must be something to begin with. */
+/** Validates --what-if. Scaling is proportional, so each scaled count must start above zero. */
 function targetOf(cluster: Cluster, whatIf: Size | undefined, stated: StatedCluster): Size | undefined {
   if (whatIf === undefined) return undefined;
   for (const name of ['nodes', 'pods'] as const) {
@@ -160,7 +160,7 @@ function targetOf(cluster: Cluster, whatIf: Size | undefined, stated: StatedClus
   return { pods: arePodsAssumed && whatIf.nodes ? PODS_PER_NODE * whatIf.nodes : undefined, ...whatIf };
 }
 
-/** What people call the drives of a server. */
+/** Short aliases for local drive classes. */
 const USUAL_NAMES = new Map([
   ['nvme', 'nvme-plp'],
   ['ssd', 'sata-ssd'],

@@ -1,4 +1,4 @@
-/** The user's own prices of disks. They replace the list prices, so that two currencies or regions are never compared. */
+/** Reads --prices. The file replaces all list prices, so that different currencies or regions are never compared. */
 import { z } from 'zod';
 import { nearest, UsageError } from '../../common/base/errors.ts';
 import { mistakeText } from '../../common/base/schema-mistakes.ts';
@@ -9,7 +9,7 @@ import { countOf } from '../results/run/index.ts';
 
 const AMOUNT_HINT = 'write a number such as 0.08';
 
-/** The reader leaves numbers as text, so that a date such as `2026.10` stays whole. */
+/** The YAML reader keeps numbers as strings, so that a date such as `2026.10` keeps its trailing zero. */
 const amount = z
   .string(AMOUNT_HINT)
   .regex(/^\+?(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?$/i, AMOUNT_HINT)
@@ -27,7 +27,7 @@ const PriceFileSchema = z.strictObject({
   disks: z.record(z.string(), PriceSchema),
 });
 
-/** Names of products have no case, as in --disk, but those of files do. */
+/** Normalizes a disk name. Product names are case-insensitive, as in --disk, but file names are not. */
 function plannedName(name: string): string {
   if (isModelFile(name)) return name;
   return name.trim().toLowerCase().replace('gib', 'GiB').replace('mib/s', 'MiB/s').replace('mb/s', 'MB/s');
@@ -55,10 +55,10 @@ export function readPrices(path: string): PriceList & { readonly warnings: reado
   );
 }
 
-/** Assumed: nobody reads more warnings, and the search for each suggestion is slow. */
+/** Limits the warnings about unknown disks, because each spelling suggestion is slow to find. */
 const MAX_NAMED_PRICES = 20;
 
-/** A warning for each name that is neither a known disk nor one of the plan. A misspelt one leaves its disk without a price. */
+/** Warns about prices for unknown disks, because a misspelled name leaves its disk without a price. */
 export function unusedPrices({ disks }: PriceList, planned: readonly string[]): string[] {
   const known = [...planned, ...DISK_MODELS.map(({ name }) => name)].flatMap((name) => [name, name.split(':')[0]!]);
   const unused = Object.keys(disks).filter((name) => !known.includes(name) && !isUnlisted(name));

@@ -1,4 +1,4 @@
-/** The options that describe the user's cluster. They mean the same in every job. */
+/** The options that describe the user's cluster, shared by all commands. */
 import { UsageError } from '../../common/base/errors.ts';
 import { PODS_PER_NODE } from '../capacity/index.ts';
 import { loadProfiles, parameterNames, profilesWith, STEADY_PROFILE } from '../profiles/load.ts';
@@ -12,13 +12,13 @@ import { MEMBER_OPTIONS, PEER_OPTIONS } from './target-options.ts';
 
 export const objectCount = wholeNumber(1, 10_000_000);
 
-/** Anything else in `fleet --nodes` is a label selector. */
+/** Whether the value looks like a number. `fleet --nodes` treats other values as label selectors. */
 export const isCount = (value: string): boolean => /^\s*[\d.,_' ]+k?\s*$/i.test(value);
 
 export const YOUR_CLUSTER = grouped('Your cluster', {
   nodes: {
     ...option('--nodes', objectCount, 'Number of nodes; adds their steady-state load to the workload'),
-    // `fleet` still takes a label selector under this name. `3OO` and `three hundred` are mistakes, and must not be dropped.
+    // `fleet` also accepts a label selector here. Typos such as `3OO` and `three hundred` must still be reported as errors.
     isForOthers: (value: string) => !isCount(value) && !/^(\d[\w.]*|\w+( \w+)+)?$/.test(value),
   },
   pods: option('--pods', objectCount, `Number of pods (default: ${PODS_PER_NODE} per node)`),
@@ -38,10 +38,10 @@ type Context = Pick<TaskContext, 'presetFlags' | 'progress'>;
 
 const SHARED = { ...YOUR_CLUSTER, ...MEMBER_OPTIONS };
 
-/** The options that make the load. */
+/** The options that define the workload. */
 export const OF_LOAD: readonly Name[] = ['profile', 'set', 'nodes', 'pods'];
 
-/** The group for a job that has defaults of its own, by the names of their options. */
+/** Returns the cluster options with a command's own defaults added to their help texts. */
 export function withDefaults(defaults: Partial<Record<Name, string>>): typeof YOUR_CLUSTER {
   const entries = Object.entries(YOUR_CLUSTER).map(([name, one]) => {
     const usual = defaults[name as Name];
@@ -51,8 +51,8 @@ export function withDefaults(defaults: Partial<Record<Name, string>>): typeof YO
 }
 
 /**
- * The arguments without options that this job cannot use. What `etcdmark.yaml` or a variable sets is for all jobs, so it is left out.
- * What was typed is refused with the text of `refusal`.
+ * Removes options that this command cannot use. Values from `etcdmark.yaml` or environment variables apply to all commands, so they are
+ * dropped silently. An option on the command line throws a UsageError with the message from `refusal`.
  */
 export function without<Arguments extends Partial<Values<typeof SHARED>>>(
   args: Arguments,
@@ -65,7 +65,10 @@ export function without<Arguments extends Partial<Values<typeof SHARED>>>(
   return { ...args, ...Object.fromEntries(names.map((name) => [name, SHARED[name].read([])])) };
 }
 
-/** The names or files of the loads: those given, or the shipped ones that have the parameters, or that of the size. Empty if nothing tells. */
+/**
+ * Picks the profiles: those in --profile, else the shipped ones that have the --set parameters, else the steady-state profile if a cluster
+ * size was given. Returns an empty list otherwise.
+ */
 export function profileNamesOf({ profile, set, nodes, pods }: ClusterArguments, context: Context): readonly string[] {
   if (profile.length > 0) return profile;
   const typed = set.filter(([name]) => !isPreset(name, context));
@@ -73,7 +76,7 @@ export function profileNamesOf({ profile, set, nodes, pods }: ClusterArguments, 
   return (nodes ?? pods) === undefined ? [] : [STEADY_PROFILE];
 }
 
-/** The loads that were chosen, or else the `usual` ones of the job, each with the steady load of the nodes. */
+/** Loads the selected profiles, or else the command's defaults, and adds the nodes' steady-state traffic to each. */
 export function profilesOf(args: ClusterArguments, context: Context, usual: readonly string[] = []): Profile[] {
   const isChosen = args.profile.length + args.set.length > 0;
   const names = isChosen || usual.length === 0 ? profileNamesOf(args, context) : usual;
@@ -84,7 +87,7 @@ function isPreset(parameter: string, { presetFlags = [] }: Context): boolean {
   return presetFlags.includes(`--set ${parameter.toLowerCase()}`);
 }
 
-/** The parameters in `etcdmark.yaml` need not fit a profile that the command line has chosen. */
+/** Drops parameters from `etcdmark.yaml` that a profile selected on the command line does not have. */
 function parametersFor(names: readonly string[], { set }: ClusterArguments, context: Context): Record<string, string> {
   const { presetFlags = [], progress } = context;
   const twice = set.find(([name], i) => set.findIndex(([other]) => other === name) !== i);
@@ -97,7 +100,7 @@ function parametersFor(names: readonly string[], { set }: ClusterArguments, cont
   return Object.fromEntries(set.filter(([name]) => !others.includes(name)));
 }
 
-/** What an answer under these loads holds for. */
+/** The cluster description to store in a result. */
 export function statedCluster(args: ClusterArguments, profiles: readonly Profile[]): StatedCluster {
   const { nodes, pods, databaseBytes, peerRttMs } = args;
   const parameters = profiles.flatMap(({ set = {} }) => Object.entries(set));
@@ -110,7 +113,7 @@ export function statedCluster(args: ClusterArguments, profiles: readonly Profile
   };
 }
 
-/** For a job that takes one load: the one that writes the most. Undefined if none has writes at a known rate. */
+/** Picks the profile that writes the most bytes. Returns undefined if no profile writes at a known rate. */
 export function heaviestOf(profiles: readonly Profile[]): Profile | undefined {
   const bytesOf = (profile: Profile): number => {
     try {

@@ -1,4 +1,4 @@
-/** What makes a database smaller, in words. */
+/** Instructions for reducing the database size. */
 import type { Remedy } from '../judge/plan/index.ts';
 import { formatBytes, formatSeconds } from '../results/run/index.ts';
 import { worded, type Wording } from './wording.ts';

@@ -1,4 +1,4 @@
-/** The sizing of a member in words, for plans, runs and probes. */
+/** Messages about a member's quota, WAL and volume size, shared by plans, runs and probes. */
 import { DEFAULT_THRESHOLDS } from '../judge/thresholds.ts';
 import { SNAPSHOT_COUNT_BEFORE_3_6 } from '../judge/wal.ts';
 import type { Plan } from '../results/plan.ts';
@@ -9,7 +9,7 @@ const { quotaMax } = DEFAULT_THRESHOLDS;
 export const CUSTOM_RESOURCES_SOURCE =
   'Custom resources can be most of a database: published clusters outgrew 2 GB with 36 nodes (rancher/rancher#18741), and reached 8 GB with 100 (k3s-io/k3s#11122).';
 
-/** Why the quota has its value. */
+/** The reason for the recommended quota. */
 export const QUOTA_REASONS: Readonly<Record<Sizing['quotaReason'], string>> = {
   database: 'The estimated database fits, with room to grow',
   'custom-resources': 'This leaves room for custom resources, which were not measured',
@@ -17,7 +17,7 @@ export const QUOTA_REASONS: Readonly<Record<Sizing['quotaReason'], string>> = {
   fixed: 'The provider sets this quota',
 };
 
-/** etcd maps its whole database into memory. */
+/** The disk space and memory that a full quota needs. etcd maps its whole database into memory. */
 export function quotaCost({ quotaBytes, minVolumeBytes }: Sizing): string {
   return `A full quota needs ${formatBytes(minVolumeBytes)} of disk space and more than ${formatBytes(quotaBytes)} of memory`;
 }
@@ -26,12 +26,12 @@ export function smallVolumeText(volumeBytes: number, sizing: Pick<Sizing, 'quota
   return `This volume (${formatBytes(volumeBytes)}) is too small for the recommended ${formatBytes(sizing.quotaBytes)} quota. Resize it to ${formatBytes(sizing.volumeBytes)}.`;
 }
 
-/** The comment above snippets, if the volume is too small for them. */
+/** The warning above configuration snippets when the volume is too small for their quota. */
 export function resizeFirstText({ volumeBytes }: Sizing): string {
   return `Resize the volume to ${formatBytes(volumeBytes)} before you set this quota.`;
 }
 
-/** The growth rate in the period in which it was given. */
+/** Formats the growth rate per month or per year, whichever the user specified. */
 export function growthText({ growthPerMonth, growthPerYear }: Pick<Plan, 'growthPerMonth' | 'growthPerYear'>): string {
   return growthPerYear === undefined
     ? `${formatShare(growthPerMonth)} per month`
@@ -40,7 +40,7 @@ export function growthText({ growthPerMonth, growthPerYear }: Pick<Plan, 'growth
 
 const DAY_S = 86_400;
 
-/** Undefined if something compacts the history. */
+/** Warns about missing compaction. Returns undefined if the history is compacted. */
 export function uncompactedText({ autoCompaction, currentQuotaBytes, quotaBytes }: Sizing): string | undefined {
   if (autoCompaction === undefined) return undefined;
   const { fillsInS } = autoCompaction;

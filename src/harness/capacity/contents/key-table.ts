@@ -1,9 +1,9 @@
-/** Two numbers for each of millions of keys. It keeps a hash of 64 bits in place of each key, which would take ten times the memory. */
+/** A hash table with two numbers per key, for millions of keys. It stores 64-bit hashes, because the keys would take ten times the memory. */
 import type { ByteString } from '../../../common/base/bytes.ts';
 
-/** Both halves of the hash, and the two numbers. */
+/** A slot holds both halves of the hash, and the two numbers. */
 const SLOT_WORDS = 4;
-/** Only one part at a time is copied when it grows. */
+/** The table is sharded, so that growing it copies only one part at a time. */
 const PARTS = 64;
 const FIRST_SLOTS = 64;
 const MOST_FULL_SHARE = 0.8;
@@ -15,7 +15,7 @@ export class KeyTable {
     keys: 0,
   }));
 
-  /** Zeros for a new key. The numbers can be changed until the next call. */
+  /** A writable view of the key's numbers, valid until the next call. A new key starts with zeros. */
   numbersOf(key: ByteString): Uint32Array {
     let [place, check] = [0x811c9dc5, 0x9e3779b9];
     for (let i = 0; i < key.length; i++) {
@@ -39,7 +39,7 @@ function stirred(hash: number, factor: number): number {
   return product ^ (product >>> 15);
 }
 
-/** The slot with this hash, or else the empty one for it. */
+/** Finds the slot with this hash, or else the first empty slot. */
 function slotIn(words: Uint32Array, place: number, check: number): number {
   let at = SLOT_WORDS * (place % (words.length / SLOT_WORDS));
   while (words[at + 1] !== 0 && (words[at] !== place || words[at + 1] !== check)) at = (at + SLOT_WORDS) % words.length;

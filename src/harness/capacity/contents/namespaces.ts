@@ -1,4 +1,4 @@
-/** Which namespaces of a running etcd have most objects of a kind. It only counts, and halves the fullest range of namespaces each time. */
+/** Finds the namespaces with the most objects of a resource type, by bisecting the namespace list with count-only requests. */
 import { type ByteString, prefixEnd } from '../../../common/base/bytes.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import type { Kind } from '../../cluster/kinds.ts';
@@ -6,13 +6,13 @@ import { rangeBelow, type Store } from '../store.ts';
 
 type Ranges = Pick<ControlClient, 'range'>;
 
-/** One page, as in the search for the prefix. */
+/** One page of keys, as in the prefix search. */
 const MOST_NAMESPACES = 2_000;
-/** For each kind. Eleven find the one namespace that has most of it. */
+/** Count requests per resource type. Eleven are enough to find a namespace that has most of the objects. */
 const MOST_COUNTS = 24;
 const MOST_FOUND = 2;
 
-/** In the order of the keys of their objects. */
+/** Lists the namespaces in the key order of their objects. */
 export async function namespacesIn(control: Ranges, { kinds }: Store): Promise<ByteString[]> {
   const prefix = kinds.find(({ name }) => name === 'namespaces')?.prefix;
   if (prefix === undefined) return [];
@@ -21,13 +21,13 @@ export async function namespacesIn(control: Ranges, { kinds }: Store): Promise<B
   return directories.sort().map((directory) => directory.slice(0, -1));
 }
 
-/** The objects from the first to the last of some namespaces. */
+/** Counts the objects in a contiguous range of namespaces. */
 export async function countIn(control: Ranges, { prefix }: Kind, names: readonly ByteString[]): Promise<number> {
   const range = { key: `${prefix}${names[0]}/`, rangeEnd: prefixEnd(`${prefix}${names.at(-1)}/`) };
   return (await control.range({ ...range, countOnly: true, serializable: true })).count;
 }
 
-/** Can be empty if the objects are spread evenly. */
+/** The result can be empty if the objects are spread evenly. */
 export async function fullestNamespaces(
   control: Ranges,
   kind: Kind,

@@ -1,4 +1,4 @@
-/** What fills a running etcd, estimated from its counts, a sample of its objects and some seconds of its writes. It reads no further value. */
+/** Estimates the contents of a running etcd from its key counts, an object sample and a short watch. Reads no additional values. */
 import type { KeyValue } from '../../../common/api/index.ts';
 import type { ControlClient } from '../../cluster/control/index.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -10,13 +10,13 @@ import { bytesOf, contentsOf, type KindUse, largest } from './summary.ts';
 import { noteValue, type Tally, useIn } from './tally.ts';
 import { isEncrypted } from './writer.ts';
 
-/** Only so many kinds are counted by namespace. */
+/** The number of resource types that are broken down by namespace. */
 const MOST_KINDS = 5;
 const MOST_WRITTEN_NAMESPACES = 2;
 /** Source: bbolt merges a page that is less than a quarter full, so unused space within pages cannot explain more. */
 const MIN_EXPLAINED_SHARE = 0.25;
 
-/** What is kept of some objects of a kind. */
+/** Statistics of the sampled objects of one resource type. */
 export interface Sample {
   count: number;
   readonly lengths: number[];
@@ -25,7 +25,7 @@ export interface Sample {
   hasNamespaces: boolean;
 }
 
-/** The objects of the sample tell the writer of a kind only if nobody writes it during the watch. */
+/** Sampled objects get a negligible weight, so they determine the writer only if the watch sees no writes of that type. */
 export function addToSample(sample: Sample, { key, value }: KeyValue, store: Store, tally: Tally, kind: string): void {
   sample.lengths.push(value.length);
   sample.keyBytes += key.length;
@@ -39,7 +39,7 @@ export function addToSample(sample: Sample, { key, value }: KeyValue, store: Sto
 export interface Seen {
   readonly store: Store;
   readonly samples: ReadonlyMap<string, Sample>;
-  /** The writes of the watch. */
+  /** The writes seen by the watch. */
   readonly tally: Tally;
   readonly watchedS: number;
   /** The age of the history; undefined if it was never compacted. */
@@ -61,7 +61,7 @@ export async function runningContents(
     sample?.lengths.length ? (sample.count * total(sample)) / sample.lengths.length : 0;
   const liveOf = (sample: Sample | undefined): number =>
     sampled(sample, ({ keyBytes, lengths }) => keyBytes + sum(lengths));
-  // Neither estimate can be more than the file has room for.
+  // Both estimates are capped at the used size of the file.
   const liveBytes = sum([...samples.values()], liveOf);
   const liveFactor = Math.min(1, file.inUseBytes / Math.max(1, liveBytes));
   const writtenBytes = Math.max(1, sum([...tally.kinds.values()], bytesOf));
@@ -97,7 +97,7 @@ export async function runningContents(
   });
 }
 
-/** Fills in the namespaces in which one of the largest kinds has most objects or most writes. */
+/** Adds the namespaces that have the most objects or writes of the largest resource types. */
 async function countByNamespace(
   control: Pick<ControlClient, 'range'>,
   { store, samples, tally }: Seen,

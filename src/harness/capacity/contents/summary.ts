@@ -1,10 +1,10 @@
-/** What a plan stores about the contents of a file: the totals, the largest kinds and namespaces, and the remedies. */
+/** Summarizes the database contents for a plan: totals, the largest resource types and namespaces, and remedies. */
 import { remediesForFile } from '../../judge/plan/index.ts';
 import { sum } from '../../results/stats/index.ts';
 import type { Contents } from '../../results/plan.ts';
 import { type KindTally, type Use, useIn } from './tally.ts';
 
-/** No more can have a twentieth of the file each. */
+/** At most 20 entries can have 5% of the file each. */
 const MOST_ROWS = 20;
 
 export type KindUse = Omit<KindTally, 'valueBytes'>;
@@ -48,7 +48,7 @@ export function bytesOf({ liveBytes, historyBytes }: Use): number {
   return liveBytes + historyBytes;
 }
 
-/** By their names, the largest first. */
+/** The largest entries with their names, in descending order. */
 export function largest<Of extends Use>(uses: ReadonlyMap<string, Of>, most = MOST_ROWS): [string, Of][] {
   return [...uses]
     .filter(([, use]) => bytesOf(use) > 0)

@@ -1,4 +1,4 @@
-/** Adds up writes in their order, by kind and by namespace: what is still live, what became history, and which objects were rewritten most. */
+/** Tallies writes in revision order, by resource type and namespace: live data, history, and the most updated objects. */
 import type { ByteString } from '../../../common/base/bytes.ts';
 import { hasHarmlessNames } from '../../cluster/resources.ts';
 import type { Contents } from '../../results/plan.ts';
@@ -6,7 +6,7 @@ import { placeOfKey, type Place, type Store } from '../store.ts';
 import { KeyTable } from './key-table.ts';
 import { isEncrypted, isObject, Writers } from './writer.ts';
 
-/** Bytes are those of keys and values. */
+/** Sizes include keys and values. */
 export interface Use {
   count: number;
   liveBytes: number;
@@ -14,10 +14,10 @@ export interface Use {
 }
 
 export interface KindTally extends Use {
-  /** Of the live objects. */
+  /** The total value size of the live objects. */
   valueBytes: number;
   encrypted: number;
-  /** Whether all values that were seen are objects of Kubernetes. Only then the parts of its keys are namespaces and names. */
+  /** Whether all values seen are Kubernetes objects. Only then are the key segments namespaces and names. */
   hasOnlyObjects?: boolean | undefined;
   readonly namespaces: Map<string, Use>;
   readonly writers: Writers;
@@ -31,7 +31,7 @@ interface Rewritten {
 }
 
 const MOST_REWRITTEN = 10;
-/** Enough to tell the controller of an object from those who wrote it once. */
+/** Enough samples to distinguish an object's controller from one-time writers. */
 const MOST_VALUES_OF_OBJECT = 20;
 
 export class Tally {
@@ -39,12 +39,12 @@ export class Tally {
   readonly #store: Pick<Store, 'root' | 'isKubernetes'>;
   readonly #keys = new KeyTable();
   readonly #rewritten = new Map<ByteString, Rewritten>();
-  /** No object with fewer rewritten bytes is among them. */
+  /** The rewritten bytes that an object must exceed to enter the ranking. */
   #leastBytes = 0;
   readonly #strideBytes: number;
   #unreadBytes = 0;
 
-  /** The writers of a kind are read from one value in every `strideBytes`, because reading all would take minutes. */
+  /** Writers are parsed from one value per `strideBytes`, because parsing all values would take minutes. */
   constructor(store: Pick<Store, 'root' | 'isKubernetes'>, strideBytes = 0) {
     this.#store = store;
     this.#strideBytes = strideBytes;
@@ -59,11 +59,11 @@ export class Tally {
     return kind;
   }
 
-  /** A deletion has no value. Returns the name of the kind. */
+  /** Records a write, or a deletion if `value` is undefined. Returns the resource type. */
   add(key: ByteString, value: Uint8Array | undefined): string {
     const place = placeOfKey(key, this.#store);
     const kind = this.kindOf(place.kind);
-    // The state of a key is 0 if it does not exist, or else its length plus one, and a last bit for encryption.
+    // A key's state is 0 if it does not exist. Otherwise it is the value length plus one, followed by one bit for encryption.
     const numbers = this.#keys.numbersOf(key);
     const before = numbers[0]!;
     const after = value === undefined ? 0 : 2 * (value.length + 1) + Number(isEncrypted(value));
@@ -103,7 +103,7 @@ export class Tally {
     this.#leastBytes = rewrittenBytes(next![1]);
   }
 
-  /** Those with the most bytes first. */
+  /** The most updated objects, by rewritten bytes in descending order. */
   rewritten(): Contents['rewritten'] {
     return [...this.#rewritten.values()]
       .filter(({ place }) => this.kindOf(place.kind).hasOnlyObjects)

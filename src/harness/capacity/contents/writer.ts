@@ -1,5 +1,5 @@
 /**
- * Who wrote an object of Kubernetes: the manager of the newest entry in its `managedFields`. Nothing else of a value is passed on.
+ * Identifies the writer of a Kubernetes object: the manager of its newest `managedFields` entry. No other part of the value is exposed.
  *
  * Source: k8s.io/apimachinery, generated.proto of pkg/runtime and pkg/apis/meta/v1. Custom resources are stored as JSON.
  */
@@ -8,11 +8,11 @@ import { Reader } from '../../../common/api/protobuf.ts';
 import { byteStringFrom } from '../../../common/base/bytes.ts';
 
 const PREFIXES = { protobuf: 'k8s\0', json: '{', encrypted: 'k8s:enc:', cbor: '\xd9\xd9\xf7' };
-/** kube-apiserver writes the keys of JSON in order, so these come early. */
+/** kube-apiserver sorts JSON keys, so these appear near the start. */
 const JSON_HEAD = { bytes: 200, pattern: /^\{.*"(?:apiVersion|managedFields)":/s };
 const FIELDS = { raw: 2, metadata: 1, managedFields: 17, manager: 1, time: 4, seconds: 1 };
 const LENGTH_DELIMITED = 2;
-/** kube-apiserver accepts no other name. */
+/** The manager names that kube-apiserver accepts. */
 const MANAGER = /^\P{C}{1,128}$/u;
 
 const ManagedSchema = z.object({
@@ -39,7 +39,7 @@ export function isObject(value: Uint8Array): boolean {
   return [protobuf, encrypted, cbor].some((prefix) => head.startsWith(prefix)) || JSON_HEAD.pattern.test(head);
 }
 
-/** Times have whole seconds, so there can be several. Empty if the value does not tell. */
+/** The most recent managers. Timestamps have one-second resolution, so there can be several. Empty if unknown. */
 function lastWriters(value: Uint8Array): string[] {
   const entries = entriesIn(value).filter(({ atS }) => atS > 0);
   const newestS = entries.reduce((newest, { atS }) => Math.max(newest, atS), 0);
@@ -54,7 +54,7 @@ function entriesIn(value: Uint8Array): Entry[] {
     const { managedFields } = ManagedSchema.parse(JSON.parse(new TextDecoder().decode(value))).metadata;
     return managedFields.map(({ manager = '', time = '' }) => ({ manager, atS: Date.parse(time) / 1000 }));
   } catch {
-    // Anybody can put any bytes into etcd, and the message of the error could quote them.
+    // Values can be arbitrary bytes, and the error message could leak them.
     return [];
   }
 }
@@ -85,7 +85,7 @@ function fieldsOf(message: Uint8Array, field: number): Uint8Array[] {
   return found;
 }
 
-/** Who wrote most of some values. */
+/** Finds the main writer of a set of values. */
 export class Writers {
   values = 0;
   readonly #weights = new Map<string, number>();
@@ -98,7 +98,7 @@ export class Writers {
     for (const name of names) this.#weights.set(name, (this.#weights.get(name) ?? 0) + weight);
   }
 
-  /** Undefined if more values name nobody, or if two have written as much. */
+  /** The top writer. Undefined on a tie, or if more values have no known writer. */
   main(): string | undefined {
     const [first, second] = [...this.#weights].sort((a, b) => b[1] - a[1]);
     return first !== undefined && first[1] > Math.max(this.#unknown, second?.[1] ?? 0) ? first[0] : undefined;

@@ -1,4 +1,4 @@
-/** `etcdmark plan`: what an etcd needs for a cluster of a given size, and which disks carry it. */
+/** `etcdmark plan`: sizes etcd for a cluster and compares disks. */
 import { extname } from 'node:path';
 import { EXIT } from '../../../common/platform/process.ts';
 import { SETTING_FORMATS } from '../../report/settings-text.ts';

@@ -1,4 +1,4 @@
-/** Which disk to take. */
+/** Chooses the disk to recommend. */
 import { type DiskModel, isUnlisted } from '../../../common/disk-models/index.ts';
 import type { Verdict } from '../../results/run/index.ts';
 import type { JudgedOffer } from './computed.ts';
@@ -8,8 +8,8 @@ type Judged = Pick<DiskJudgement, 'verdict'>;
 type Priced = DiskJudgement & Pick<DiskModel, 'name' | 'confidence'> & { readonly pricePerMonth: number | null };
 
 /**
- * The cheapest disks that are known to be fast enough, or else the cheapest that may be. One that is probably too slow comes last. There are
- * several if nothing that is known tells them apart: an assumed latency within the limit does not.
+ * The cheapest disks that pass, or else the cheapest that are inconclusive. Disks that are probably too slow rank last. Returns several
+ * disks if they tie; an assumed latency within the limit does not break a tie.
  */
 export function bestOf<Offer extends Priced>(offers: readonly Offer[]): Offer[] {
   const rankOf = ({ verdict, pricePerMonth: price, confidence, syncP99Ms }: Offer): number[] => [
@@ -25,12 +25,12 @@ export function bestOf<Offer extends Priced>(offers: readonly Offer[]): Offer[] 
   return best.sort((a, b) => a.name.localeCompare(b.name, 'en'));
 }
 
-/** That of the user's own volume or of the disk to take, if there is one. */
+/** The verdict of the current volume or the recommended disk. Without either, the plan fails only if every disk fails. */
 export function planVerdict(deciding: Judged | undefined, offers: readonly Judged[]): Verdict {
   return deciding?.verdict ?? (offers.every(({ verdict }) => verdict === 'fail') ? 'fail' : 'inconclusive');
 }
 
-/** For a cluster that may outgrow Kubernetes or etcd. */
+/** Downgrades a pass to inconclusive, for a cluster that may exceed the Kubernetes or etcd limits. */
 export function withoutPass(offer: JudgedOffer): JudgedOffer {
   const verdict = 'inconclusive';
   return offer.verdict === 'pass' ? { ...offer, verdict, ruling: { id: 'beyond-limits', verdict } } : offer;

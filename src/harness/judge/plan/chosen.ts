@@ -1,4 +1,4 @@
-/** Which size a plan is for, which of its offers is the one to take, and which is the user's own. */
+/** Accessors for a plan's target size, its recommended disk, and the user's current volume. */
 import { bestOf, planVerdict } from './choice.ts';
 import type { ClusterNeeds, Offer, Plan as StoredPlan } from '../../results/plan.ts';
 import type { ComputedNeeds } from './computed.ts';
@@ -7,14 +7,14 @@ type Needs = ClusterNeeds | ComputedNeeds;
 type Ordered = Needs & Pick<StoredPlan, 'isQuotaFull' | 'managed' | 'beyond'> & { readonly target?: Needs | undefined };
 type OfferOf<Plan extends Ordered> = Plan['disks'][number];
 
-/** The figures of the cluster that the plan is for: with --what-if, those of the later size. */
+/** The estimates for the planned cluster, which is the --what-if size if one was given. */
 export function plannedSize(plan: ClusterNeeds & { readonly target?: ClusterNeeds | undefined }): ClusterNeeds {
   return plan.target ?? plan;
 }
 
 export function chosenIn<Plan extends Ordered>(plan: Plan): OfferOf<Plan> | undefined {
   const { disks, order } = plan.target ?? plan;
-  // Volumes that differ only in size have one name. An earlier release can have chosen by another rule.
+  // Volumes that differ only in size share a name. An earlier release may have chosen by another rule, hence the fallback.
   const offers: readonly OfferOf<Plan>[] = disks;
   const named = offers.filter(({ name }) => name === order.disk);
   return bestOf(named)[0] ?? named[0];

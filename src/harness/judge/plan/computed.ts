@@ -1,4 +1,4 @@
-/** A plan before its records are worded. */
+/** A plan before its rulings are turned into messages. */
 import type { ClusterNeeds, Offer, Plan } from '../../results/plan.ts';
 import type { FitRuling } from './fit.ts';
 import type { Remedy } from './remedies.ts';

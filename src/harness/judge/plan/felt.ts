@@ -1,8 +1,8 @@
 /**
- * What etcd feels on a volume: the five minutes of a probe, put through the volume's limits by arithmetic.
+ * Predicts etcd's disk latency on a volume, by applying the volume's limits to five minutes of the probe's writes.
  *
- * A volume answers at its usual latency while it has unused time saved up. After that it serves one queue at its limit, so a sync of the
- * WAL that meets a commit waits for all of its writes. Writes that arrive meanwhile share the next sync.
+ * A volume responds at its normal latency while its burst allowance lasts. After that, it serves a single queue at its limit, so a WAL
+ * fsync that coincides with a commit waits for all of the commit's writes. Writes that arrive in the meantime share the next fsync.
  */
 import type { Speed } from '../../../common/disk-models/index.ts';
 import { emptyLatency, type Latency } from '../../results/run/index.ts';
@@ -25,9 +25,9 @@ import {
 } from '../disk/writes.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
-/** A speed is Infinity if no limit is known. */
+/** IOPS and throughput are Infinity if no limit is known. */
 export interface VolumeLimits extends Speed {
-  /** How many seconds of unused IOPS and throughput it saves up. */
+  /** The burst allowance, in seconds of unused IOPS and throughput. */
   readonly savedS: number;
 }
 
@@ -39,25 +39,25 @@ export interface Writes {
 }
 
 export interface Felt {
-  /** Five minutes with their bursts and one compaction. */
+  /** Latency over five minutes, including the bursts and one compaction. */
   window(): Window;
   burst(): Window & { readonly walFsyncMs: Latency };
   /** The slowest commit of a compaction. */
   readonly compactionCommitMs: number;
-  /** How much of its limits the load uses outside of bursts. */
+  /** The share of the volume's limits that the load uses between bursts. */
   readonly usualShare: number;
 }
 
-/** A commit, and the pause after it. */
+/** One backend commit and the pause after it. */
 interface Cycle {
   readonly lengthMs: number;
   readonly commitMs: number;
-  /** How long the commit keeps the WAL waiting. */
+  /** How long the commit blocks WAL fsyncs. */
   readonly blockedMs: number;
   readonly syncMs: number;
   readonly syncs: number;
   readonly writesPerMs: number;
-  /** The time that its writes take at the limits. */
+  /** How long the cycle's writes take at the volume's limits. */
   readonly costMs: number;
 }
 
@@ -70,18 +70,18 @@ interface Phase {
   readonly writesPerS: number;
   readonly bytesPerS: number;
   readonly pauseMs: number;
-  /** What a compaction adds to each commit, in turn. */
+  /** The extra writes that a compaction adds to successive commits. */
   readonly batches: readonly Size[];
 }
 
-/** A small sync while the volume is within its limits. Assumed: that of a cloud SSD. A disk's own latency is judged apart from this. */
+/** Assumed latency of a small, unthrottled fsync on a cloud SSD. A disk's own latency is judged separately. */
 export const SYNC_MS = 1;
-/** What a sync and a commit take while they wait for no limit. A p99 is found to within a percent. */
+/** Unthrottled fsync and commit latency. The p99 search is accurate to 1%. */
 export const UNLIMITED_MS = { sync: 1.01 * SYNC_MS, commit: 2 * SYNC_MS };
 const NO_BATCH = [{ writes: 0, pages: 0 }];
 const WINDOW_MS = 1000 * WINDOW_S;
 
-/** The batches of old revisions are left out: they only add quick commits, so that a larger database would seem to need less. */
+/** Omits the compaction batches of old revisions. They only add fast commits, which would make a larger database seem to need less. */
 export function feltOn(limits: VolumeLimits, load: Writes, { needsP99 = true } = {}): Felt {
   // A probe writes at least this often, and so do the Leases of a small cluster.
   const writesPerS = Math.max(BACKEND_COMMITS_PER_S, load.writesPerS);
@@ -92,7 +92,7 @@ export function feltOn(limits: VolumeLimits, load: Writes, { needsP99 = true } =
   const free = cycleOf(limits, usual, NO_BATCH[0]!, false);
   const batchMs = sum(RECENT_BATCH_SIZES, (batch) => costMsOf(limits, batch)) / RECENT_BATCH_SIZES.length;
   const usualShare = free.costMs / free.lengthMs + (batches * batchMs) / WINDOW_MS;
-  // It can only save what the load leaves between two bursts.
+  // The allowance can only refill with the capacity that is unused between two bursts.
   const savedS = Math.min(limits.savedS, Math.max(0, 1 - usualShare) * (BURST.everyS - BURST.lengthS));
   const volume = { ...limits, savedS };
   const compacting = through(volume, compaction, { cycles: batches });
@@ -106,7 +106,7 @@ export function feltOn(limits: VolumeLimits, load: Writes, { needsP99 = true } =
   };
 }
 
-/** The cycles of a phase: first those that the saved time pays for, then the others. */
+/** The cycles of a phase: first those that the burst allowance covers, then the throttled ones. */
 function through(volume: VolumeLimits, phase: Phase, length: { cycles: number } | { ms: number }): Counted[] {
   const cyclesOf = (isLimited: boolean): Cycle[] =>
     phase.batches.map((batch) => cycleOf(volume, phase, batch, isLimited));
@@ -127,7 +127,10 @@ function through(volume: VolumeLimits, phase: Phase, length: { cycles: number } 
     .filter(({ count }) => count > 0);
 }
 
-/** A slower sync or commit has more to write, which makes it slower again. On a volume that cannot keep up, each round adds to that. */
+/**
+ * Iterations of a feedback loop: a slower fsync or commit has more to write, which slows it further. The loop diverges on an overloaded
+ * volume.
+ */
 const ROUNDS = 6;
 
 function costMsOf({ iops, mibPerS }: Speed, { writes, pages }: Size): number {
@@ -145,12 +148,12 @@ function cycleOf(volume: Speed, phase: Phase, batch: Size, isLimited: boolean): 
   // Within the limits, nothing changes after the second round.
   for (let round = 0; round < (isLimited ? ROUNDS : 2); round++) {
     walSyncsPerS = syncsPerS(writesPerS, syncMs / 1000);
-    // Each sync writes the last page of the WAL again.
+    // Each fsync rewrites the last page of the WAL.
     syncCostMs = costOf({ writes: DEVICE_WRITES_PER_SYNC, pages: 1 + bytesPerS / walSyncsPerS / PAGE_BYTES });
     const { writes, pages } = commitSize((bytesPerS * (pauseMs + commitMs)) / 1000);
     commitCostMs = costOf({ writes: writes + batch.writes, pages: pages + batch.pages });
     syncMs = SYNC_MS + (isLimited ? syncCostMs : 0);
-    // A commit is two syncs.
+    // A commit takes two fsyncs.
     commitMs = 2 * SYNC_MS + (isLimited ? commitCostMs + syncCostMs : 0);
   }
   const blockedMs = isLimited ? commitCostMs : 0;
@@ -160,7 +163,7 @@ function cycleOf(volume: Speed, phase: Phase, batch: Size, isLimited: boolean): 
   return { lengthMs, commitMs, blockedMs, syncMs, syncs, writesPerMs, costMs: commitCostMs + syncs * syncCostMs };
 }
 
-/** How likely a write is within this time. They come at random. */
+/** The probability that a write arrives within `ms`, assuming Poisson arrivals. */
 function arrivesWithin(ms: number, writesPerMs: number): number {
   return 1 - Math.exp(-writesPerMs * Math.max(0, ms));
 }
@@ -169,7 +172,7 @@ function times(factor: number, cycles: readonly Counted[]): Counted[] {
   return cycles.map(({ cycle, count }) => ({ cycle, count: factor * count }));
 }
 
-/** A write waits for the commit, for the sync that is under way, and for its own. */
+/** A write waits for the commit, for the fsync in progress, and for its own fsync. */
 function waitMs({ blockedMs, syncMs }: Cycle): number {
   return blockedMs + 2 * syncMs;
 }
@@ -196,10 +199,10 @@ function windowOf(cycles: readonly Counted[], needsP99: boolean): ReturnType<Fel
 
 const { walFsyncHealthyP99, backendCommitP99, slowApply, writeWait } = DEFAULT_THRESHOLDS;
 const BOUNDS_MS = [walFsyncHealthyP99, backendCommitP99, slowApply, writeWait].map(({ value }) => value);
-/** A histogram has whole counts. These tell a hundredth of the allowed share. */
+/** Histogram counts are integers. This many samples resolve a hundredth of the 1% that may be slow. */
 const SAMPLES = 10_000;
 
-/** `from` tells how many samples take a time or longer. A verdict only counts the slow ones, and can skip the search for the p99. */
+/** `from(ms)` counts the samples that take at least `ms`. A verdict only needs these counts, so it can skip the p99 search. */
 function expectedLatency(from: (ms: number) => number, needsP99: boolean): Latency {
   const all = from(0);
   let [lowMs, highMs] = [0.001, 1e9];

@@ -1,4 +1,4 @@
-/** The one verdict on whether a model of a disk gives what a load needs. */
+/** Decides whether a disk model meets a workload's requirements. Every command uses this rule. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { modelQuantileMs, type DiskModel, type Speed } from '../../../common/disk-models/index.ts';
 import { INSTANT_BYTES_PER_S } from '../../../common/disk-models/model.ts';
@@ -13,7 +13,7 @@ import { feltOn } from './felt.ts';
 import { type DiskLoad, type WriteLoad, writesOf } from './load.ts';
 import { diskNeed, isEnough, keepsUp, MARGIN, MOST_SAVED_S } from './need.ts';
 
-/** By default with burst credits used up. Infinity if no limit is known. */
+/** The disk's IOPS and throughput limits, by default without burst credits. A value is Infinity if no limit is known. */
 export function speedOf(
   { limits, bytesPerS, volume }: DiskModel,
   rate: 'baselinePerS' | 'burstPerS' = 'baselinePerS',
@@ -25,7 +25,7 @@ export function speedOf(
   };
 }
 
-/** Credits never run out while the usual load stays within the baseline, with the margin. */
+/** The limits that apply under this load. Burst credits never run out while the average load, with its margin, stays within the baseline. */
 export function speedUnder(model: DiskModel, load: WriteLoad): Speed {
   const baseline = speedOf(model);
   const { usualShare } = feltOn({ ...baseline, savedS: 0 }, writesOf(load));
@@ -35,12 +35,12 @@ export function speedUnder(model: DiskModel, load: WriteLoad): Speed {
 const UNITS = { sizeBytes: 'bytes', iops: 'IOPS', mibPerS: 'MiB/s' } as const;
 const RESOURCES = Object.keys(UNITS) as (keyof Resources)[];
 
-/** Less than is recommended. */
+/** A resource of which the disk has less than recommended. */
 interface Lack {
   readonly resource: keyof Resources;
   readonly has: number;
   readonly needs: number;
-  /** It would have enough if it saved up as much as any volume does, which is unknown. */
+  /** True if the shortfall disappears with the largest known burst allowance, and the disk's own allowance is unknown. */
   readonly isAssumed: boolean;
 }
 
@@ -50,7 +50,7 @@ export type FitRuling =
   | Ruling<'below-minimum' | 'undecided', { verdict: Verdict; check: ReturnType<typeof judgeDisk>[number] }>
   | Ruling<'below-recommended' | 'unknown-savings', { verdict: Verdict; measured: number; needed: number }>;
 
-/** Its latency is assumed, and over the limit. */
+/** Whether the disk's latency is only assumed, and over the limit. */
 export function isProbablySlow({
   confidence,
   syncP99Ms,
@@ -60,13 +60,13 @@ export function isProbablySlow({
 
 export interface DiskJudgement {
   readonly verdict: Verdict;
-  /** With burst credits used up. */
+  /** The fsync p99 without burst credits. */
   readonly syncP99Ms: number;
-  /** Whether its size and limits are enough to recommend it, whatever its latency. */
+  /** Whether the disk's size and limits are sufficient to recommend it, regardless of latency. */
   readonly meetsOrder: boolean;
 }
 
-/** `sizeBytes` is that of a product; a probed volume has its own. */
+/** `sizeBytes` applies to a product. A probed volume has its measured size. */
 function resourcesOf(model: DiskModel, { iops, mibPerS }: Speed, sizeBytes: number): Partial<Resources> {
   if (model.confidence !== 'measured') return { sizeBytes, iops, mibPerS };
   // Earlier releases saved neither size nor IOPS.
@@ -74,7 +74,7 @@ function resourcesOf(model: DiskModel, { iops, mibPerS }: Speed, sizeBytes: numb
   return definedOf({ sizeBytes: model.volume?.sizeBytes, iops: known(iops), mibPerS: known(mibPerS) });
 }
 
-/** Where a probe has seen the volume carry as much, the margin for a calculation is not needed. */
+/** Lists the resources that fall short. No margin is required if a probe has already tested the volume under an equal load. */
 export function shortfalls(
   model: DiskModel,
   load: DiskLoad,
@@ -98,12 +98,12 @@ export function lacksOf(model: DiskModel, load: DiskLoad, sizeBytes: number, spe
   return shortfalls(model, load, sizeBytes, speed).map((one) => ({ ...one, needs: need[one.resource] }));
 }
 
-/** What is only assumed fails no disk, so one of which it is unknown may save up as much as any. */
+/** The minimum for this disk. If its burst allowance is unknown, assumes the largest, so that an assumption never fails a disk. */
 function leastOf({ savedS = MOST_SAVED_S }: DiskModel, load: DiskLoad): Resources {
   return diskNeed(load, savedS).minimum;
 }
 
-/** Below the minimum it fails, as in a probe. */
+/** Judges a disk against a load. A disk below the minimum fails, as it would in a probe. */
 export function judgeFit(
   model: DiskModel,
   load: DiskLoad,
@@ -124,7 +124,7 @@ export function judgeFit(
     const id = isAssumed ? 'unknown-savings' : 'below-recommended';
     others.push({ id, verdict: 'inconclusive', measured, needed, unit: UNITS[resource] });
   }
-  // What the probe said comes first.
+  // The probe's own finding takes precedence.
   const all = isProbed && model.objection ? [judgeModel(model), ...others] : [...others, judgeModel(model)];
   const ruling = worstFirst(all)[0]!;
   return {
@@ -135,28 +135,28 @@ export function judgeFit(
   };
 }
 
-/** A probe that gave no answer may have measured too little speed as well. */
+/** An inconclusive probe may also have underestimated IOPS and throughput. */
 function doubtsOf({ objection }: DiskModel): Doubt[] {
   if (objection?.verdict !== 'inconclusive') return [];
   return [{ code: 'probe', checks: ['iops', 'throughput'], rulesOut: ['fail'] }];
 }
 
-/** Its latency was measured under a load that needs as much. */
+/** Whether the disk was probed under a load at least as demanding as this one. */
 function wasProbedFor(model: DiskModel, load: DiskLoad): boolean {
   const { probedFor } = model.volume ?? {};
   const { iops, mibPerS } = leastOf(model, load);
   return probedFor !== undefined && probedFor.iops >= iops && probedFor.mibPerS >= mibPerS;
 }
 
-/** Whether the disk may be recommended: it is in doubt at worst. */
+/** Whether the disk can be recommended: it meets the requirements, and did not fail. */
 export function mayCarry({ verdict, meetsOrder }: Pick<DiskJudgement, 'verdict' | 'meetsOrder'>): boolean {
   return meetsOrder && verdict !== 'fail';
 }
 
-/** Each step is half a percent. */
+/** The search range for growth factors. Each step is 0.5%. */
 const GROWTH = { least: 1e-3, most: 1e6, steps: 4096 };
 
-/** The largest factor of growth that `isCarried`. Zero if there is none, and null if they all are. */
+/** The largest growth factor for which `isCarried` is true. Returns 0 if there is none, and null if there is no upper limit. */
 export function mostGrowth(isCarried: (factor: number) => boolean): number | null {
   if (isCarried(GROWTH.most)) return null;
   if (!isCarried(GROWTH.least)) return 0;
@@ -164,7 +164,7 @@ export function mostGrowth(isCarried: (factor: number) => boolean): number | nul
   return factorAt(firstTrue(1, GROWTH.steps, (step) => !isCarried(factorAt(step))) - 1);
 }
 
-/** How many times larger the cluster can be until the disk is too slow for it. `loadAt` gives the load of such a cluster. */
+/** How much the cluster can grow before the disk is too slow. `loadAt` returns the load at a given growth factor. */
 export function growthFactor(model: DiskModel, loadAt: (factor: number) => WriteLoad): number | null {
   if (judgeModel(model).verdict === 'fail') return 0;
   return mostGrowth((factor) => {

@@ -1,8 +1,8 @@
 /**
- * The rules of a plan: what a load asks of a volume and of a machine, and which disk to take.
+ * The rules of a plan: what a workload requires of a volume and an instance, and which disk to recommend.
  *
- * `felt.ts` puts the writes of a probe through the limits of a volume, and `need.ts` finds the least limits at which that passes the
- * checks of a disk. `fit.ts` holds a known disk against them.
+ * `felt.ts` models the latency of the probe's writes under a volume's limits, and `need.ts` finds the lowest limits that pass the disk
+ * checks. `fit.ts` compares a known disk with those limits.
  */
 export { bestOf, withoutPass } from './choice.ts';
 export { feltOn, SYNC_MS, UNLIMITED_MS } from './felt.ts';

@@ -1,4 +1,4 @@
-/** The sizes beyond which no plan passes, and those beyond which none was tried. */
+/** Cluster size limits: those above which no plan passes, and those above which plans were not validated. */
 import type { Ruling } from '../ruling.ts';
 import { MAX_DATABASE_BYTES } from '../sizing.ts';
 
@@ -8,15 +8,15 @@ export const KUBERNETES_MOST = {
   source: 'Kubernetes documentation, "Considerations for large clusters"',
 };
 
-/** The nodes of a real control plane, and the database and the usual writes of a real etcd. Source: docs/validation.md. */
+/** The largest node count, database size and average write rate that were validated on real systems. Source: docs/validation.md. */
 const TRIED = { nodes: 1000, databaseBytes: 3 * 2 ** 30, writesPerS: 500 };
 
-/** `measured` is today's figure, and `needed` its limit. */
+/** `measured` is the current value, and `needed` is its limit. */
 type Limit<Id extends string> = Ruling<Id, { measured: number; needed: number }>;
 export type SizeLimit = Limit<'nodes' | 'pods' | 'databaseBytes'>;
 export type TriedLimit = Limit<keyof typeof TRIED>;
 
-/** The limit of Kubernetes or of etcd that a growing cluster reaches first. */
+/** The Kubernetes or etcd limit that a growing cluster reaches first. */
 export function nearestLimit(
   today: Readonly<Record<SizeLimit['id'], number>>,
   databaseBytes = MAX_DATABASE_BYTES,
@@ -25,7 +25,7 @@ export function nearestLimit(
   return nearest(today, { nodes, pods, databaseBytes });
 }
 
-/** Undefined if a plan was tried with as much as the cluster has once it is `growth` times as large. */
+/** The validated size that the cluster exceeds after growing by `growth`, if any. */
 export function untried(today: Readonly<Record<TriedLimit['id'], number>>, growth: number): TriedLimit | undefined {
   const limit = nearest(today, TRIED);
   return isBeyond(limit, growth) ? limit : undefined;

@@ -1,4 +1,4 @@
-/** The load that a plan orders for, and its bursts. */
+/** The write load that a plan sizes for, including bursts. */
 import type { Sizing } from '../../results/run/index.ts';
 import { sizeDatabase } from '../sizing.ts';
 import type { Writes } from './felt.ts';
@@ -6,16 +6,16 @@ import type { Writes } from './felt.ts';
 export interface DiskLoad {
   readonly writesPerS: number;
   readonly walBytesPerS: number;
-  /** The rate of a burst, as a multiple of the usual one. */
+  /** The burst rate as a multiple of the average rate. */
   readonly burstFactor: number;
   readonly pods: number;
   readonly databaseBytes: number;
   readonly sizing: Sizing;
-  /** Commits fail from the limit at which they otherwise warn. */
+  /** Treats the warning limit for commits as a failure (--strict-commits). */
   readonly isStrict?: boolean | undefined;
 }
 
-/** The part that decides how fast a volume must be. It is far quicker to compute than the sizes. */
+/** The fields that determine IOPS and throughput. They are much cheaper to compute than the sizes. */
 export type WriteLoad = Omit<DiskLoad, 'databaseBytes' | 'sizing'>;
 
 export const IDLE_CLUSTER: DiskLoad = {
@@ -27,9 +27,12 @@ export const IDLE_CLUSTER: DiskLoad = {
   sizing: sizeDatabase(0, true),
 };
 
-/** Every cluster sees a rollout at the pace of its controllers. Source: test/bench/control-plane.mjs; the size of a write is assumed. */
+/** The writes of a rollout, whose rate the controllers limit. Source: test/bench/control-plane.mjs; the write size is assumed. */
 const ROLLOUT = { writesPerS: 120, walBytesPerS: 0.36e6 };
-/** Source: the burst of profiles/kubectl-apply-storm.yaml. Assumed: it takes the pods of 50 nodes, the smallest example of etcd's guide. */
+/**
+ * Source: the burst in profiles/kubectl-apply-storm.yaml. Assumed: it applies from 1,500 pods (50 nodes), the smallest example in etcd's
+ * guide.
+ */
 const STORM = { writesPerS: 420, walBytesPerS: 2.5e6, pods: 1500 };
 
 export function writesOf(load: WriteLoad): Writes {

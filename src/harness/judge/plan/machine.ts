@@ -1,4 +1,4 @@
-/** The machine of one member: its CPUs and memory, and the types that pass on the speed of its volume. */
+/** Sizes the instance of one member: its CPUs, its memory, and the instance types that sustain its volume's performance. */
 import {
   instancePricePerMonth,
   machinesFor,
@@ -8,7 +8,10 @@ import {
 } from '../../../common/disk-models/index.ts';
 import type { ClusterNeeds } from '../../results/plan.ts';
 
-/** The leader of three members with TLS, for a write with one read and two watch events. Source: test/bench/plan-cpu.mjs on etcd 3.6.16. */
+/**
+ * CPU usage of the leader of three members with TLS, per write with one read and two watch events. Source: test/bench/plan-cpu.mjs on etcd
+ * 3.6.16.
+ */
 const CPU = { baseCpus: 0.13, secondsPerWrite: 0.0002 };
 /** Assumed: the other half is for compaction and the garbage collector. */
 const BUSY_SHARE = 0.5;
@@ -17,7 +20,7 @@ const LARGE_LISTS = { bytes: 100e6, cpus: 2 };
 /** Source: etcd's hardware guide. */
 const LEAST_RECOMMENDED_CPUS = 2;
 
-/** Machines come in powers of two. */
+/** The recommendation is rounded up to a power of two, as instance sizes are. */
 export function cpusFor(burstWritesPerS: number, listBytes: number): { minimum: number; recommended: number } {
   const used = CPU.baseCpus + burstWritesPerS * CPU.secondsPerWrite;
   const wanted = used / BUSY_SHARE + (listBytes > LARGE_LISTS.bytes ? LARGE_LISTS.cpus : 0);
@@ -27,26 +30,26 @@ export function cpusFor(burstWritesPerS: number, listBytes: number): { minimum: 
   };
 }
 
-/** Source: etcd-io/etcd#21355, where watches that lagged took 2.6 times the usual peak. */
+/** Source: etcd-io/etcd#21355, where slow watchers raised memory to 2.6 times the normal peak. */
 const PEAK_FACTOR = 2.6;
-/** Source: assumed; two apiservers list at once, and etcd holds each answer decoded and encoded. */
+/** Assumed: two apiservers list at once, and etcd holds each response both decoded and encoded. */
 const COPIES_OF_LIST = 4;
-/** Source: assumed. */
+/** Assumed: memory for the operating system. */
 const SYSTEM_BYTES = 2 ** 30;
 
-/** What a member and its system need at their peak. `usedBytes` includes the database, which is mapped and so has no peaks. */
+/** Peak memory of a member and the operating system. `usedBytes` includes the memory-mapped database, which has no peaks. */
 export function peakMemoryBytes(usedBytes: number, databaseBytes: number, listBytes: number): number {
   const peakBytes = usedBytes + (PEAK_FACTOR - 1) * Math.max(0, usedBytes - databaseBytes);
-  // A member that is being defragmented answers no list.
+  // A member serves no lists during a defragmentation, so only the larger of the two counts.
   return SYSTEM_BYTES + peakBytes + Math.max(COPIES_OF_LIST * listBytes, databaseBytes);
 }
 
-/** Instances come in powers of two. */
+/** Rounds up to a power of two, as instance sizes are. */
 export function instanceMemoryBytes(peakBytes: number): number {
   return 2 ** Math.ceil(Math.log2(peakBytes));
 }
 
-/** Source: assumed; the usual warranty of a drive. */
+/** Assumed: the typical warranty period of a drive. */
 export const DRIVE_YEARS = 5;
 
 interface Deployment {

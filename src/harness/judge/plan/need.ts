@@ -1,4 +1,4 @@
-/** What a load asks of a volume. At the minimum, its computed writes just pass the checks of a disk. The recommendation is twice that. */
+/** Volume requirements for a workload. At the minimum, the modeled writes just pass the disk checks. The recommendation is twice that. */
 import type { Speed } from '../../../common/disk-models/index.ts';
 import type { Resources } from '../../results/run/index.ts';
 import { firstTrue } from '../../results/stats/index.ts';
@@ -6,28 +6,31 @@ import { isWithinLimits } from '../disk/checks.ts';
 import { type Felt, feltOn, type Writes } from './felt.ts';
 import { type DiskLoad, writesOf } from './load.ts';
 
-/** The resources at the top are the recommended ones. */
+/** The inherited fields hold the recommended values. */
 export interface DiskNeed extends Resources {
   readonly burstWritesPerS: number;
-  /** To the WAL and to the database together. */
+  /** WAL and database writes combined. */
   readonly burstBytesPerS: number;
   readonly minimum: Resources;
 }
 
-/** Assumed. Source: the plan's rates of writes are within a factor of two of the published ones; see docs/validation.md. */
+/** Assumed. The plan's write rates are within a factor of two of published ones; see docs/validation.md. */
 export const MARGIN = 2;
-/** The most that a volume is known to save up. Source: as for `savedS` of gp3. */
+/** The largest known burst allowance, in seconds of unused IOPS. Source: as for `savedS` of gp3. */
 export const MOST_SAVED_S = 1;
 
 const MIB = 2 ** 20;
-/** Source: etcd's hardware guide has 10 MB/s for 100 MB and 100 MB/s for 1 GB. The longest time is assumed. */
+/**
+ * Targets for copying the database. Source: etcd's hardware guide has 10 MB/s for 100 MB and 100 MB/s for 1 GB. The longest time is
+ * assumed.
+ */
 const COPY = { usualS: 10, enoughBytesPerS: 100e6, longestS: 30 };
 
-/** What a volume is ordered in. */
+/** The increments in which IOPS and throughput are recommended. */
 const STEPS = { iops: 50, mibPerS: 1 };
 const MAX_STEPS = 1e8;
 
-/** Where it is unknown what a volume saves up, it is taken to save nothing. */
+/** Computes the requirements. An unknown burst allowance counts as zero. */
 export function diskNeed(load: DiskLoad, savedS = 0): DiskNeed {
   const { minVolumeBytes, volumeBytes } = load.sizing;
   const writes = writesOf(load);
@@ -48,7 +51,7 @@ function copyMiBPerS({ databaseBytes, walBytesPerS }: DiskLoad): number {
   return roundUp((forCopy + 2 * walBytesPerS) / MIB, 5);
 }
 
-/** Whether `has` reaches the minimum, or the recommendation. One question is far quicker than the search of `diskNeed`. */
+/** Whether `has` meets the minimum, or with `hasMargin` the recommendation. This check is much faster than the search in `diskNeed`. */
 export function isEnough(
   resource: keyof Resources,
   has: number,
@@ -80,14 +83,14 @@ export function leastSpeed(writes: Writes, terms: Terms): Speed {
   return { iops: least('iops'), mibPerS: least('mibPerS') };
 }
 
-/** The rates of writes that `keepsUp` looks ahead to are the powers of this, up to about three times the rate. */
+/** `keepsUp` also checks higher write rates: the next powers of this ratio, up to about three times the rate. */
 const AHEAD = { ratio: 1.2, steps: 6 };
 
-/** The disks of a plan ask the same questions many times. A plan has a few hundred different ones. */
+/** Caches `keepsUp`. A plan repeats the same few hundred checks for all of its disks. */
 const answers = new Map<string, boolean>();
 const MOST_ANSWERS = 20_000;
 
-/** Whether etcd passes the checks with this much of one resource, and plenty of the other. */
+/** Whether etcd passes the disk checks with this much of one resource and an unlimited amount of the other. */
 export function keepsUp(...question: Parameters<typeof passesAhead>): boolean {
   const [, value] = question;
   if (value === Infinity) return true;
@@ -98,9 +101,9 @@ export function keepsUp(...question: Parameters<typeof passesAhead>): boolean {
 }
 
 /**
- * A p99 has two traps for an order. Quiet time hides a slow burst, so that more load would seem to need less: the burst must pass on its
- * own. And slow samples count for nothing until they are 1 %, and then all at once: so n times the writes must pass on n² times the
- * volume, which makes the need rise before that edge.
+ * Sizing by a p99 has two pitfalls. Quiet periods can hide a slow burst, so that a heavier workload would seem to need less; the burst
+ * must therefore pass by itself. Slow samples also have no effect until they reach 1%, and then the p99 jumps; n times the writes must
+ * therefore pass on n² times the limits, which raises the requirement gradually before that point.
  */
 function passesAhead(key: keyof Speed, value: number, writes: Writes, { savedS, isStrict }: Terms): boolean {
   const felt = (n: number): Felt =>

@@ -1,8 +1,8 @@
-/** What makes a database smaller. */
+/** Selects ways to reduce the database size. */
 import type { REMEDY_IDS } from '../../results/plan.ts';
 import type { Ruling } from '../ruling.ts';
 
-/** Source: assumed; less than this share of the database, or so few bytes, are not worth a sentence. */
+/** Assumed: savings below this share of the database, or below this size, are not worth reporting. */
 const LEAST_SAVING = { share: 0.05, bytes: 20e6 };
 
 export function worthwhile(remedies: readonly Remedy[], databaseBytes: number): Remedy[] {
@@ -11,7 +11,10 @@ export function worthwhile(remedies: readonly Remedy[], databaseBytes: number): 
   );
 }
 
-/** Where objects are to be deleted, nobody knows how many can go: `savesBytes` is then all of them. A setting goes from `measured` to `needed` seconds. */
+/**
+ * For remedies that delete objects, `savesBytes` is an upper bound: the size of all of them. For a setting, `measured` is the current
+ * value and `needed` the new one, in seconds.
+ */
 export type Remedy = Ruling<(typeof REMEDY_IDS)[number], { savesBytes: number; kind?: string | undefined }>;
 
 interface Kind {
@@ -54,7 +57,7 @@ export function remediesForManaged(kinds: readonly Kind[], databaseBytes: number
   return worthwhile(all, databaseBytes).sort((a, b) => b.savesBytes - a.savesBytes);
 }
 
-/** The one that frees most comes first. */
+/** The remedies for a database whose contents are known, largest saving first. */
 export function remediesForFile({
   fileBytes,
   freeBytes,
@@ -71,7 +74,7 @@ export function remediesForFile({
     { id: 'defragment', savesBytes: freeBytes },
     ...kinds.map((kind): Remedy => ({ id: forObjects(kind), kind: kind.name, savesBytes: kind.liveBytes })),
   ];
-  // The age of a history that is never compacted is the fault, whoever wrote it.
+  // If the history was never compacted, that is the problem, regardless of who wrote it.
   if (!isCompacted) all.push({ id: 'compact', savesBytes: historyBytes });
   else {
     all.push(

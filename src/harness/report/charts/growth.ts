@@ -8,10 +8,10 @@ import { type Chart, COLOUR } from './draw.ts';
 import { type TimeMark, withMarks } from './time.ts';
 
 const GIB = 2 ** 30;
-/** Disks whose limits are drawn. The table of disks has all. */
+/** How many disk limits the chart marks. The disk table lists all disks. */
 const MOST_DISKS = 5;
 
-/** The size of the database by the number of nodes, with the quota and the nodes at which disks become too slow. */
+/** Database size by node count, with the quota and the node counts at which disks become too slow. */
 export function growthChart(plan: Plan): Chart {
   const { target } = plan;
   const curve = plan.curve.map((point) => ({ ...point, at: point.nodes }));
@@ -50,7 +50,7 @@ export function growthChart(plan: Plan): Chart {
 const ALERT_DASH = [7, 4];
 const CURRENT_DASH = [2, 3];
 
-/** The size at which the database needs attention, as the headline, the text and the chart name it. */
+/** Describes the alert threshold, in the same words for the headline, the text and the chart. */
 export function alertText(sizing: Sizing): string {
   const { quotaFullShare, quotaMax } = DEFAULT_THRESHOLDS;
   return alertBytesOf(sizing) < quotaFullShare.value * sizing.quotaBytes
@@ -58,13 +58,13 @@ export function alertText(sizing: Sizing): string {
     : `${formatShare(quotaFullShare.value)} of the ${formatBytes(sizing.quotaBytes)} quota`;
 }
 
-/** The user's quota, if the plan recommends a larger one. */
+/** The current quota, if the recommended quota is larger. */
 function outgrownQuotaBytes(plan: Plan): number | undefined {
   const { currentQuotaBytes, quotaBytes } = plannedSize(plan).order.sizing;
   return currentQuotaBytes && currentQuotaBytes < quotaBytes ? currentQuotaBytes : undefined;
 }
 
-/** The day on which the user's quota must be raised. Undefined if it is sufficient through the horizon. */
+/** The day on which the current quota must be raised. Undefined if it is sufficient through the horizon. */
 export function quotaRaiseDay(plan: Plan): string | undefined {
   const day = plan.isQuotaFull ? plan.horizon.from : plan.presentQuotaLasts?.value;
   return day && day <= plan.horizon.until && outgrownQuotaBytes(plan) ? day : undefined;
@@ -95,7 +95,7 @@ function dateMarks(plan: Plan): TimeMark[] {
   }));
 }
 
-/** The size of the database until the end of the plan, with its alert and its quota. */
+/** Database size through the horizon, with the alert threshold and the quota. */
 export function monthsChart(plan: Plan): Chart {
   const { byMonth, horizon } = plan;
   const { sizing } = plannedSize(plan).order;

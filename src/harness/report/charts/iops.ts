@@ -8,7 +8,7 @@ const { walFsyncHealthyP99, slowApply } = DEFAULT_THRESHOLDS;
 const LABELS = ['WAL fsync p99 (burst)', 'Max commit (compaction)'] as const;
 const COMMIT_DASH = [7, 4];
 
-/** What etcd would feel on a volume, by its IOPS. `marks` names some of those. */
+/** Modeled etcd latency by volume IOPS. `marks` labels selected IOPS values. */
 export function iopsChart(
   points: NonNullable<Plan['order']['byIops']>,
   marks: readonly { readonly name: string; readonly iops: number }[],

@@ -1,4 +1,4 @@
-/** What fills the file of a backup or of a running etcd, who writes it, and what frees it. */
+/** The database contents of a backup or a running etcd: usage, writers, and ways to free space. */
 import type { Contents } from '../../results/plan.ts';
 import { countOf, formatBytes, formatCount, formatSeconds } from '../../results/run/index.ts';
 import { type Blocks, type DataTable, type Fact, list, note, paragraph, section, table } from '../blocks.ts';

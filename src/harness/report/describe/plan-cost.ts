@@ -1,4 +1,4 @@
-/** What a plan costs per month. */
+/** The monthly cost of a plan. */
 import { chosenIn, plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
 import { countOf } from '../../results/run/index.ts';
@@ -11,7 +11,7 @@ export function money(amount: number | null, { prices: { currency } }: Plan, dec
   return currency === 'USD' ? `$${digits}` : `${digits} ${currency}`;
 }
 
-/** The cost of all members. Without a price for the instances, it is called the storage cost. */
+/** The cost of all members, or only the storage cost if the instance price is unknown. */
 export function costFigure(plan: Plan): Figure {
   const storage = chosenIn(plan)?.pricePerMonth ?? null;
   const instances = plannedSize(plan).order.machine?.instance?.pricePerMonth ?? null;

@@ -22,7 +22,7 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
   const text = presentText(plan) ?? (chosen ? recommendationText(plan, chosen) : refusalText(plan));
   const limit = plan.isQuotaFull ? fullQuotaText(plan) : beyondText(plan);
   const { assumedSize } = plannedSize(plan).order;
-  // A disk that fails does so whatever becomes of the cluster.
+  // A disk failure is reported even if the cluster also exceeds a limit.
   const sentences =
     limit === undefined
       ? [
@@ -39,7 +39,7 @@ export function decision(plan: Plan): Required<Pick<AnswerBlock, 'verdict' | 'te
   };
 }
 
-/** A class of drives has no speed to order, so the figure shows the recommended one. */
+/** A drive class has no provisioned performance, so the figure shows the recommended values. */
 function volumeFigure(plan: Plan): Figure {
   const { order, diskSizeBytes } = plannedSize(plan);
   const chosen = chosenIn(plan);

@@ -1,4 +1,4 @@
-/** The disks of a plan, side by side. */
+/** The disk comparison of a plan. */
 import { DISK_MODELS, throughputText } from '../../../common/disk-models/index.ts';
 import { chosenIn, plannedSize, presentIn } from '../../judge/plan/chosen.ts';
 import { isProbablySlow, mayCarry } from '../../judge/plan/fit.ts';
@@ -19,7 +19,7 @@ import {
 import { AND, joined } from './parts.ts';
 import { money, pricesText } from './plan-cost.ts';
 
-/** Of the whole catalogue, more disks than this are folded away. */
+/** When all known disks are compared, rows beyond this number are collapsed. */
 const MAX_CATALOGUE_ROWS = 4;
 
 /** Whether the plan chose among all known disks, because the user named none. */
@@ -27,7 +27,7 @@ export function isCatalogue(plan: Plan): boolean {
   return plannedSize(plan).disks.length >= DISK_MODELS.length;
 }
 
-/** Every disk that was named, the best first. Of the whole catalogue, only the choice and the alternatives with a price. */
+/** The disks to show, best first. If the user named none, these are the recommended disk and the alternatives that have a price. */
 export function shownDisks(plan: Plan): Offer[] {
   const chosen = chosenIn(plan);
   const isAlternative = ({ meetsOrder, pricePerMonth: price }: Offer): boolean =>
@@ -59,7 +59,7 @@ function speedRating(disk: Offer, plan: Plan): 'unknown' | 'sufficient' | 'low I
   return iops === null || mibPerS === null ? 'unknown' : 'sufficient';
 }
 
-/** The verdict in two or three words, so that no sign stands alone. */
+/** A short label for the verdict, so that its symbol never stands alone. */
 function verdictText(disk: Offer, plan: Plan): string {
   const { verdict, reason, confidence, sizeGiB } = disk;
   const { minVolumeBytes } = plannedSize(plan).order.sizing;
@@ -146,7 +146,7 @@ export function otherDisks(plan: Plan): Blocks {
   );
 }
 
-/** The cost comes first, so that a phone shows it. */
+/** The cost column comes first, so that it is visible on a phone. */
 function disksTable(disks: readonly Offer[], plan: Plan): DataTable {
   return {
     columns: ['Disk', `Monthly cost, ${countOf(plan.members, 'volume')}`, 'Size', 'IOPS', 'Throughput'],

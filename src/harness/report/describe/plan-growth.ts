@@ -7,7 +7,7 @@ import { type Blocks, chart, type Fact, type Figure, paragraph, section } from '
 import { alertText, monthsChart } from '../charts/growth.ts';
 import { AND, joined, roughly } from './parts.ts';
 
-/** The nodes of a profile only stand in for a number that is not known. */
+/** Whether the node count is real. A profile's default node count is only a placeholder. */
 export function hasOwnNodes(plan: Plan): boolean {
   const isOfLoad = plan.leftOut === 'all-but-load' || (plan.profile !== undefined && plan.leftOut === undefined);
   return plan.nodes > 0 && (!isOfLoad || plan.cluster?.nodes !== undefined || plannedSize(plan).nodes !== plan.nodes);
@@ -38,7 +38,7 @@ interface Count {
   readonly later: number;
 }
 
-/** The numbers by which the user knows this cluster. */
+/** The node, pod and job counts to show for this cluster. */
 function countsOf(plan: Plan): Count[] {
   const { nodes, pods } = plannedSize(plan);
   const jobs = plan.jobs?.atOnce ?? plan.jobsFit?.atOnce;
@@ -101,7 +101,7 @@ export function databaseFact(plan: Plan): Fact {
   return ['Database', joined([joined(sizes, ', '), !isComplete && `(${scope})`], ' ')];
 }
 
-/** The database and the cluster today, and at the horizon. */
+/** Key figures for the database and cluster size, today and at the horizon. */
 export function sizeFigures(plan: Plan): Figure[] {
   const counts = countsOf(plan);
   const today = {

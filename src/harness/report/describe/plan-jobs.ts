@@ -1,4 +1,4 @@
-/** How many CI jobs at a time fit the quota, and what pruning wins. */
+/** How many concurrent CI jobs the quota supports, with and without earlier pruning. */
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { plannedSize } from '../../judge/plan/chosen.ts';
 import type { Plan } from '../../results/plan.ts';
@@ -7,7 +7,7 @@ import { type Blocks, type Fact, paragraph, section } from '../blocks.ts';
 import { joined } from './parts.ts';
 import { growthFactor } from './plan-growth.ts';
 
-/** Rounded down to two digits, so that the number still fits. */
+/** Rounds down to two significant digits, so that the printed number still fits the quota. */
 function jobsText(jobs: number): string {
   const step = 10 ** Math.max(0, String(jobs).length - 2);
   return formatCount(jobs - (jobs % step));
@@ -15,7 +15,7 @@ function jobsText(jobs: number): string {
 
 type Fit = NonNullable<Plan['jobsFit']>['quotas'][number];
 
-/** For the plan's quota. Undefined if that is more than etcd recommends. */
+/** The job counts for the recommended quota. Undefined if that exceeds etcd's recommended maximum. */
 function fitOf(plan: Plan): Fit | undefined {
   return plan.jobsFit?.quotas.find(({ quotaBytes }) => quotaBytes === plannedSize(plan).order.sizing.quotaBytes);
 }

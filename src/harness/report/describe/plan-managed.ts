@@ -1,4 +1,4 @@
-/** The answer for a managed cluster: how full its quota is, when it fills up, and with what. */
+/** The result for a managed cluster: quota usage, and when the quota fills up. */
 import { plannedSize, verdictOf } from '../../judge/plan/chosen.ts';
 import { MANAGED_SERVICES } from '../../judge/plan/managed.ts';
 import type { ManagedProvider, Plan } from '../../results/plan.ts';

@@ -29,7 +29,7 @@ import {
 import { ifKnown, OR, roughly } from './parts.ts';
 import { figureText, speedText, volumeReasons } from './plan-volume.ts';
 
-/** The recommendation beside today's use and etcd's hardware guide. */
+/** Compares the recommendation with current usage and etcd's hardware guide. */
 function useTable(plan: Plan): DataTable {
   const { order, ...one } = plannedSize(plan);
   const { guide } = order;
@@ -96,7 +96,7 @@ function terabytes(bytes: number): string {
   return `${formatNumber(roughly(bytes / 1e12))} TB`;
 }
 
-/** etcd 3.5 keeps far more of its log in memory. */
+/** Names the etcd version where it matters: 3.5 keeps far more of its Raft log in memory. */
 function memoryText(plan: Plan): string {
   const { order, machineMemoryBytes } = plannedSize(plan);
   const { newerMemoryBytes = machineMemoryBytes } = order;
@@ -105,7 +105,7 @@ function memoryText(plan: Plan): string {
     : `${formatBytes(machineMemoryBytes)} of memory for etcd 3.5 (${formatBytes(newerMemoryBytes)} for 3.6 or later)`;
 }
 
-/** What any host must provide, whichever type it is. */
+/** The host requirements, independent of the instance type. */
 function hostText(plan: Plan): string {
   const { order } = plannedSize(plan);
   const { enduranceBytes } = order.machine ?? {};
@@ -140,7 +140,7 @@ export function instanceFact(plan: Plan): Fact {
   return [instance ? 'Instance' : 'Host', sentences.join('. ') + (sentences.length > 1 ? '.' : '')];
 }
 
-/** A summary has no section, so that the commands count among its lines. */
+/** The commands that verify a volume. A summary prints them without a section, so that they count toward its line limit. */
 export function volumeCheck({ command = 'etcdmark plan' }: Plan, isSummary = false): Blocks {
   const save = `${withOptions(command, { '--output': false, '--report': false, '--force': false, '--format': false, '--details': false, '--quiet': false, '--json': true })} > plan.json`;
   const title = 'Next: verify a real volume before etcd uses it';

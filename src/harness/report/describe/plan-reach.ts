@@ -1,4 +1,4 @@
-/** The limits of a plan: what the cluster outgrows, what is not included, and what was never validated. */
+/** The limits of a plan: what the cluster outgrows, what is not included, and what is extrapolated. */
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { chosenIn, plannedSize } from '../../judge/plan/chosen.ts';
 import { type TriedLimit, untried } from '../../judge/plan/index.ts';
@@ -17,7 +17,7 @@ const TRIED: Wording<TriedLimit, string> = {
   writesPerS: ({ needed }) => `Estimates above ${formatCount(needed)} writes/s are extrapolated.`,
 };
 
-/** Undefined if the cluster stays within what was tried until the plan ends. */
+/** Says that the plan is extrapolated. Undefined if the cluster stays within the validated sizes. */
 export function untriedText(plan: Plan): string | undefined {
   const { nodes, databaseBytes, writesPerS } = plannedSize(plan);
   const today = { nodes, databaseBytes: databaseBytes.value, writesPerS: writesPerS.value };
@@ -25,7 +25,7 @@ export function untriedText(plan: Plan): string | undefined {
   return limit && worded(TRIED, limit, undefined);
 }
 
-/** What to do about a limit of Kubernetes or etcd. Undefined if the cluster is known to stay within them. */
+/** The action to take about a Kubernetes or etcd limit. Undefined if the cluster is known to stay within the limits. */
 export function beyondText(plan: Plan): string | undefined {
   const { beyond, horizon } = plan;
   const { sizing, restsOnSizes, assumedSize, headroom } = plannedSize(plan).order;
@@ -81,7 +81,7 @@ export function notIncludedText({ leftOut, jobs, jobsFit, managed, order }: Plan
   return `${texts[leftOut]} ${remedy}`;
 }
 
-/** Only a run shows that etcd stands a load. The other limits are computed. */
+/** How far the cluster can grow, and what limits it. Only the `load` limit is measured; the others are estimates. */
 export function carriesText(plan: Plan): string | undefined {
   const { nodes, pods, limit, nodesInQuota } = plan.carries;
   if (limit === 'load') {

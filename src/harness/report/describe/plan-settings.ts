@@ -73,7 +73,7 @@ function currentQuotaText(plan: Plan): string | undefined {
   return `The estimated database fits the current quota until ${formatMonth(lasts.value)}${worst}.`;
 }
 
-/** The settings without which the plan does not hold, for its headline. */
+/** Headline sentences for the settings that the plan depends on. */
 export function requiredSettingsText(plan: Plan): string | undefined {
   const { autoCompaction, replacedSnapshotCount, quotaBytes, volumeBytes } = plannedSize(plan).order.sizing;
   const wouldOverflow = spaceFor(quotaBytes, replacedSnapshotCount?.walBytes) > volumeBytes;
@@ -95,7 +95,7 @@ export function fullQuotaText(plan: Plan): string {
   return `${action}: the database (${formatBytes(plan.databaseBytes.value)}) is at ${share} of the current ${formatBytes(currentQuotaBytes!)} quota.`;
 }
 
-/** What no setting fixes. Undefined if there is nothing of the kind. */
+/** A warning for the snippets about a problem that no setting fixes. Undefined if there is none. */
 export function settingsWarning(plan: Plan): string | undefined {
   const { disks, order } = plannedSize(plan);
   const { sizing, present } = order;
@@ -103,7 +103,7 @@ export function settingsWarning(plan: Plan): string | undefined {
   if (present?.lacks.some(({ resource, has }) => resource === 'sizeBytes' && has < sizing.minVolumeBytes))
     return resizeFirstText(sizing);
   if (disk !== undefined && diskVerdictOf(plan) === 'fail') {
-    // The name of a probed disk is a path, which must not end a comment.
+    // A probed disk's name is a path, and a line break in it would end the snippet's comment.
     return `${disk.name} fails this plan, and etcd settings cannot compensate: ${disk.text}.`.replace(/\s+/g, ' ');
   }
   return sizing.quotaReason === 'maximum' ? `${QUOTA_REASONS.maximum}.` : undefined;

@@ -1,4 +1,4 @@
-/** The volume of a plan: whether to keep the user's own, the one order, and what more money buys. */
+/** The volume in a plan's report: whether the current one is sufficient, what to order, and IOPS vs. cost. */
 import { productOf, throughputText } from '../../../common/disk-models/index.ts';
 import { chosenIn, presentIn, plannedSize } from '../../judge/plan/chosen.ts';
 import { isProbablySlow, MARGIN, SYNC_MS, UNLIMITED_MS } from '../../judge/plan/index.ts';
@@ -11,7 +11,7 @@ import { AND, joined, roughly } from './parts.ts';
 import { money } from './plan-cost.ts';
 import { horizonText } from './plan-growth.ts';
 
-/** Throughput is in the unit in which the disk of the plan is sold. */
+/** Formats a size, IOPS or throughput. Throughput uses the unit of the disk's provider. */
 export function figureText(plan: Plan, resource: keyof Resources, value: number | null | undefined): string {
   if (value === null || value === undefined) return '–';
   if (resource === 'mibPerS') return throughputText((chosenIn(plan) ?? presentIn(plan))?.name ?? '', value);
@@ -22,7 +22,7 @@ export function speedText(plan: Plan, { iops, mibPerS }: Omit<Resources, 'sizeBy
   return `${formatCount(iops)} IOPS and ${figureText(plan, 'mibPerS', mibPerS)}`;
 }
 
-/** The headline for the user's own volume. Undefined if no change to its size or speed would help. */
+/** The headline for the current volume. Undefined if no change in size or performance would help. */
 export function presentText(plan: Plan): string | undefined {
   const { order } = plannedSize(plan);
   const [disk, chosen] = [presentIn(plan), chosenIn(plan)];
@@ -65,7 +65,7 @@ export function basisText({ confidence }: Offer): string {
   return confidence === 'measured' ? '(estimated from its probe)' : '(estimated, not measured)';
 }
 
-/** A volume can be enough for the cluster of today, and not for that of --what-if. */
+/** When the volume must be upgraded. It can be sufficient for the current cluster, but not for the --what-if size. */
 function dueText({ enoughUntil, horizon, carries, nodes, target }: Plan, growthFactor: number): string {
   if (growthFactor > 1) return `by ${formatMonth(enoughUntil ?? horizon.until)}`;
   return target && carries.nodes.value > nodes ? `by about ${countOf(roughly(carries.nodes.value), 'node')}` : 'now';
@@ -81,7 +81,7 @@ const ROWS = [
   ['Throughput', 'mibPerS'],
 ] as const;
 
-/** The requirements at the horizon, beside the user's own volume and the one to order. */
+/** The requirements at the horizon, next to the current volume and the volume to order. */
 export function volumeTable(plan: Plan): DataTable {
   const { order, diskSizeBytes } = plannedSize(plan);
   const [present, chosen] = [presentIn(plan), chosenIn(plan)];
@@ -130,7 +130,7 @@ export function volumeReasons(plan: Plan): Item[] {
   ];
 }
 
-/** The step of the volume to take, or else of the recommendation. */
+/** The IOPS step to highlight: that of the chosen volume, or else of the recommendation. */
 function markedStep(plan: Plan): { iops: number; name: string } {
   const { steps = [], iops: advised } = plannedSize(plan).order;
   const iops = steps.find((step) => step.iops >= advised)?.iops ?? advised;
@@ -144,7 +144,7 @@ function isUnlimited({ burstSyncMs, compactionCommitMs }: Step): boolean {
   return burstSyncMs <= UNLIMITED_MS.sync && compactionCommitMs <= UNLIMITED_MS.commit;
 }
 
-/** It ends where more IOPS buy nothing. Below the limits, the time is that of the disk, which the computation does not know. */
+/** The table ends at the first unthrottled step. Beyond that, latency depends on the disk itself, which the model does not cover. */
 function stepsTable(plan: Plan): Blocks {
   const { order } = plannedSize(plan);
   if (order.steps === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** A capacity plan, from which a platform engineer can order disks and memory. */
+/** The report and the summary of a capacity plan. */
 import { PROVIDERS } from '../../../common/disk-models/index.ts';
 import { plannedSize, presentIn } from '../../judge/plan/chosen.ts';
 import { GUIDE_SOURCE } from '../../judge/plan/machine.ts';
@@ -87,7 +87,7 @@ function warningList(plan: Plan): Blocks {
   return list(texts.map((text) => ({ mark: 'warning', text })));
 }
 
-/** A summary that is too long shortens its lists, but not its sections. */
+/** Wraps the warnings in a section, because a long summary truncates its lists but not its sections. */
 function warningSection(plan: Plan): Blocks {
   return section('Warnings', warningList(plan));
 }
@@ -119,7 +119,7 @@ function planSummary(plan: Plan): Blocks {
 function fullReport(plan: ResultOf<'plan'>): Blocks {
   const decided = decision(plan);
   return [
-    // Up to the disks, this is the first printed page.
+    // Everything up to the disk comparison forms the first printed page.
     fullAnswer(plan, { ...decided, figures: [...sizeFigures(plan), ...decided.figures] }),
     warningList(plan),
     growthSection(plan),
@@ -166,7 +166,7 @@ function fullReport(plan: ResultOf<'plan'>): Blocks {
 /** How many resource types and remedies a summary names. */
 const SUMMARY_ROWS = 3;
 
-/** The resource types, and what the file holds besides them. */
+/** The resource types, plus a row for free pages and other space. */
 function fileTable(plan: Plan, maxRows?: number): DataTable {
   const { databaseBytes, liveBytes, historyBytes } = plannedSize(plan);
   const { columns, rows } = kindsTable(plan, maxRows);
@@ -200,7 +200,7 @@ function managedSummary(plan: Plan, provider: ManagedProvider): Blocks {
 }
 
 function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
-  // The provider decides the network between members.
+  // The network inputs do not apply, because the provider runs the members.
   const inputs = plan.inputs.filter(({ id }) => id === undefined);
   return [
     fullAnswer(plan, managedDecision(plan, provider)),
@@ -219,7 +219,7 @@ function managedReport(plan: Plan, provider: ManagedProvider): Blocks {
   ];
 }
 
-/** Plans of earlier releases have only what a member uses. */
+/** Renders a plan from an early release, which has usage estimates but no recommendation. */
 function describeWithoutOrder(plan: ResultOf<'plan'>): Blocks {
   const { disks, quotaBytes, diskSizeBytes, machineMemoryBytes } = plannedSize(plan);
   const text = `This plan is from an earlier release and leaves no room for bursts or growth (${formatBytes(quotaBytes.value)} quota, ${formatBytes(diskSizeBytes)} volume, ${formatBytes(machineMemoryBytes)} of memory). Run etcdmark plan again before you provision.`;
@@ -303,7 +303,7 @@ function rangeText({ low, high }: Estimate, format: (value: number) => string): 
   return from === to ? from : `${from} to ${to}`;
 }
 
-/** Empty if it would only repeat the figure. */
+/** The range in parentheses, or an empty string if both ends are equal. */
 function rangeAside(range: Estimate, format: (value: number) => string): string {
   return format(range.low) === format(range.high) ? '' : ` (${rangeText(range, format)})`;
 }

@@ -1,4 +1,4 @@
-/** What a member needed for the user's backup. */
+/** Restore and maintenance measurements for the user's backup. */
 import { formatBytes, formatCount, formatMs, type Snapshot } from '../../results/run/index.ts';
 import { type Blocks, note, table } from '../blocks.ts';
 
@@ -11,7 +11,7 @@ const ROWS: Readonly<Record<string, (snapshot: Snapshot) => string>> = {
   'Objects read by list requests': ({ listedObjects }) => formatCount(listedObjects),
 };
 
-/** One column for each name. Nothing if none has a backup. */
+/** A table with one column per key. Empty if no column has a backup. */
 export function snapshotTable(byColumn: Readonly<Record<string, Snapshot | undefined>>): Blocks {
   const snapshots = Object.values(byColumn);
   const first = snapshots.find((one) => one !== undefined);
