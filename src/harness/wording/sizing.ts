@@ -13,7 +13,7 @@ export const CUSTOM_RESOURCES_SOURCE =
 export const QUOTA_REASONS: Readonly<Record<Sizing['quotaReason'], string>> = {
   database: 'The estimated database fits, with room to grow',
   'custom-resources': 'This leaves room for custom resources, which were not measured',
-  maximum: `The database is likely to outgrow this quota, and etcd recommends at most ${formatBytes(quotaMax.value)}. Reduce the amount of data or the write rate`,
+  maximum: `The database is likely to outgrow this quota, and etcd recommends at most ${formatBytes(quotaMax.value)}. Reduce the data size or write rate`,
   fixed: 'The provider sets this quota',
 };
 

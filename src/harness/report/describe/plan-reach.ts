@@ -8,7 +8,7 @@ import type { Fact } from '../blocks.ts';
 import { alertText } from '../charts/growth.ts';
 import { worded, type Wording } from '../../wording/wording.ts';
 import { headroomText } from '../../wording/load.ts';
-import { joined, roughly } from './parts.ts';
+import { roughly } from './parts.ts';
 import { growthFactor, hasOwnNodes } from './plan-growth.ts';
 
 const TRIED: Wording<TriedLimit, string> = {
