@@ -13,7 +13,7 @@ const GP_MEASURED =
 const OCP_MEASURED =
   'etcd-perf on EBS and on an instance store, undated: https://github.com/mtulio/mtulio.labs/blob/fab50d1e98e8/docs/playbooks/openshift/ocp-aws-disk-ephemeral.md';
 const SAVED_MEASURED =
-  'fio on gp3 and io2, which save up one second, 2020: https://github.com/miztiik/ebs-gp3-perf/tree/586f626d7330/fio_results';
+  'fio on gp3 and io2, showing a one-second burst allowance, 2020: https://github.com/miztiik/ebs-gp3-perf/tree/586f626d7330/fio_results';
 /** Each run of SAVED_MEASURED did 0.99 s of work beyond its limit, as did a gp3 of 3,000 IOPS in bitofsky/aws-ebs-benchmark (2021). */
 const EBS_SAVED_S = 1;
 /** When the sources that have no date were read. */
@@ -23,11 +23,11 @@ const GP2_MOST_GIB = 16_384;
 const GP2_CREDITS = 5_400_000;
 const GP2_WRITE_BYTES = 256 * 1024;
 /** The note of a model whose latencies come from the provider's promise. */
-const PROMISE = 'latencies are assumed from what the provider promises: probe the volume';
+const PROMISE = 'Latencies are based on the provider’s claims. Probe the volume to verify them.';
 
 /** A name for many products says nothing certain about one of them. */
-function ofClass(spread = 'products of this class differ'): Pick<DiskModel, 'objection'> {
-  return { objection: { verdict: 'inconclusive', text: `${spread}: probe the one that you get` } };
+function ofClass(spread = 'performance varies by product'): Pick<DiskModel, 'objection'> {
+  return { objection: { verdict: 'inconclusive', text: `${spread}, so probe the actual drive` } };
 }
 
 /** Device writes per fdatasync of a growing file, counted on gp2 (GP_MEASURED). */
@@ -55,7 +55,7 @@ function gp2(sizeGiB: number): DiskModel {
         };
   return {
     name: `gp2:${sizeGiB}GiB`,
-    title: `EBS gp2, ${sizeGiB} GiB, credits full at the start`,
+    title: `EBS gp2, ${sizeGiB} GiB, starting with full burst credits`,
     asOf: READ,
     sources: [EC2_GUIDE, GP_MEASURED],
     confidence: 'medium',
@@ -78,11 +78,11 @@ function limitsOf({ iops, mibPerS }: Speed): Pick<DiskModel, 'bytesPerS' | 'limi
 function gp3(speed: Speed = namedVolume(VOLUME_TYPES.gp3)): DiskModel {
   return {
     name: 'gp3',
-    title: `EBS gp3, ${speed.iops.toLocaleString('en')} IOPS, a quiet volume`,
+    title: `EBS gp3, ${speed.iops.toLocaleString('en')} IOPS, dedicated volume`,
     asOf: READ,
     sources: [EC2_GUIDE, GP_MEASURED, SAVED_MEASURED],
     confidence: 'medium',
-    note: 'assumes a dedicated volume',
+    note: 'Assumes a dedicated volume.',
     writesPerSync: WRITES_PER_SYNC,
     latency: lognormal(660, 0.33, 0.001, 3, 6),
     ...limitsOf(speed),
@@ -94,12 +94,12 @@ const GP3_BUSY: DiskModel = {
   ...gp3(),
   objection: {
     verdict: 'inconclusive',
-    text: 'other work takes an unknown part of its IOPS: probe it beside that work',
+    text: 'other processes use an unknown share of the IOPS, so probe the volume while they run',
   },
   name: 'gp3-busy',
-  title: 'EBS gp3 as a root volume with other work on it',
+  title: 'EBS gp3, root volume shared with other processes',
   sources: [EC2_GUIDE, OCP_MEASURED, SAVED_MEASURED],
-  note: 'light other work only: run --neighbour image-pull shows heavy work',
+  note: 'Assumes light competing I/O. To simulate heavy I/O, use run --neighbour image-pull.',
   latency: lognormal(800, 0.7, 0.001, 5, 20),
 };
 
@@ -126,7 +126,7 @@ const INSTANCE_STORE: DiskModel = {
   asOf: READ,
   sources: [OCP_MEASURED],
   confidence: 'medium',
-  note: 'the data is lost with the machine: only for members that are replaced instead of restarted',
+  note: 'Data is lost when the instance stops. Use only if members are replaced rather than restarted.',
   writesPerSync: WRITES_PER_SYNC,
   bytesPerS: 500e6,
   latency: lognormal(80, 0.4, 0.0001, 1, 5),
@@ -179,7 +179,7 @@ function azurePremium({ name, baseline, megabytesPerS }: PremiumSize): DiskModel
   return {
     ...cloud,
     name: `azure-${name}`,
-    title: `Azure Premium SSD ${name.toUpperCase()}, credits full at the start`,
+    title: `Azure Premium SSD ${name.toUpperCase()}, starting with full burst credits`,
     asOf: '2019-10',
     sources: [AZURE_PREMIUM, AZURE_TYPES],
     bytesPerS: 170e6,
@@ -198,7 +198,7 @@ function azurePremium({ name, baseline, megabytesPerS }: PremiumSize): DiskModel
 
 function googleSsd(name: 'pd-ssd' | 'pd-balanced', volume: Volume = namedVolume(VOLUME_TYPES[name])): DiskModel {
   const title = `Persistent Disk ${name === 'pd-ssd' ? 'SSD' : 'balanced'}, ${volume.sizeGiB} GiB`;
-  const note = `${PROMISE}; all disks of this type on one machine share the limits`;
+  const note = `${PROMISE} All disks of this type on an instance share the same limits.`;
   return { ...persistentDisk(name, title, volume.iops, volume.mibPerS * MIB), note };
 }
 
@@ -261,7 +261,7 @@ const LOCAL_MODELS: readonly DiskModel[] = [
   },
   {
     ...local,
-    ...ofClass('the published fsync p99 of such drives runs from 0.24 to 11.7 ms, and they lack power-loss protection'),
+    ...ofClass('these drives lack power-loss protection and their published fsync p99 ranges from 0.24 to 11.7 ms'),
     name: 'nvme-consumer',
     title: 'Consumer NVMe without power-loss protection',
     asOf: '2025-05',
@@ -276,7 +276,7 @@ const LOCAL_MODELS: readonly DiskModel[] = [
     title: 'HDD, 7,200 rpm',
     asOf: '2019-01',
     sources: [
-      'A histogram of etcd, probably on an HDD, 2018-11: https://github.com/etcd-io/etcd/issues/10273',
+      'etcd fsync histogram, probably on an HDD, 2018-11: https://github.com/etcd-io/etcd/issues/10273',
       '44 to 47 IOPS on eight HDDs, 2019-01: https://github.com/etcd-io/etcd/issues/10414',
     ],
     confidence: 'medium',
@@ -285,7 +285,11 @@ const LOCAL_MODELS: readonly DiskModel[] = [
   },
 ];
 
-const unsourced = { sources: [], confidence: 'low', note: 'no source supports these figures: probe the disk' } as const;
+const unsourced = {
+  sources: [],
+  confidence: 'low',
+  note: 'These figures have no published source. Probe the disk to verify them.',
+} as const;
 
 /** Neither listed nor recommended, but their names work. */
 const UNLISTED: readonly DiskModel[] = [
@@ -310,7 +314,7 @@ const UNLISTED: readonly DiskModel[] = [
     ...local,
     ...unsourced,
     name: 'sd-card',
-    title: 'SD card, a fast one',
+    title: 'SD card, high-speed',
     bytesPerS: 20e6,
     latency: lognormal(1000, 0.45, 0.002, 100, 400),
   },
@@ -417,6 +421,6 @@ function telling(type: VolumeType, given: Partial<Volume>): Partial<Volume> {
 function gp2SizeGiB({ sizeGiB = 100, iops, mibPerS }: Partial<Volume>, text: string): number {
   if (sizeGiB <= GP2_MOST_GIB && iops === undefined && mibPerS === undefined) return sizeGiB;
   throw new UsageError(
-    `the volume '${text}' cannot be created, because gp2 gets its speed from a size of up to 16,384 GiB: write gp2:${Math.min(sizeGiB, GP2_MOST_GIB)}GiB`,
+    `the volume '${text}' cannot be created, because gp2 performance depends only on its size (up to 16,384 GiB): use gp2:${Math.min(sizeGiB, GP2_MOST_GIB)}GiB`,
   );
 }

@@ -59,12 +59,12 @@ export function serializeModel({ savedS: _savedS, ...model }: DiskModel): string
 
 /** Reads the content of a model file. `name` is the file's name in errors. Throws UsageError. */
 export function parseModel(text: string, name: string): DiskModel {
-  if (text.includes('\0')) throw new UsageError(`${name} is not UTF-8: save it with this encoding`);
+  if (text.includes('\0')) throw new UsageError(`${name} is not UTF-8: save it as UTF-8`);
   let value: unknown;
   try {
     value = JSON.parse(text.replace(/^\uFEFF/, ''));
   } catch {
-    throw new UsageError(`${name} is not a disk model: use a file that probe --save-model wrote`);
+    throw new UsageError(`${name} is not a disk model: use a file written by probe --save-model`);
   }
   const result = ModelFileSchema.safeParse(value, { error: mistakeText });
   if (!result.success) {

@@ -28,7 +28,7 @@ export function withNeighbour(model: DiskModel, name: string): DiskModel {
   }
   if (model.bytesPerS >= INSTANT_BYTES_PER_S && !model.limits.some(({ unit }) => unit === 'bytes')) {
     throw new UsageError(
-      `the disk model ${model.name} has no throughput for ${name} to share: save it again with etcdmark probe PATH --save-model FILE`,
+      `the disk model ${model.name} has no throughput limit, so ${name} cannot be simulated: save it again with etcdmark probe PATH --save-model FILE`,
     );
   }
   return { ...model, neighbour: NEIGHBOUR_SHAPES[name as keyof typeof NEIGHBOUR_SHAPES] };

@@ -73,7 +73,7 @@ export function assertCreatable(product: string, type: VolumeType, given: Partia
         mibPerS: given.mibPerS === undefined || type.base.mibPerS === 0 ? undefined : mibPerS,
       });
   throw new UsageError(
-    `the volume '${text}' cannot be created, because ${product} ${rule}: write ${volumeName(product, type, nearest)}`,
+    `the volume '${text}' cannot be created, because ${product} ${rule}: use ${volumeName(product, type, nearest)}`,
   );
 }
 
@@ -85,25 +85,25 @@ function brokenRule(type: VolumeType, given: Partial<Volume>): string | undefine
   const sold = (value: number): string => count(value / MIB_PER_UNIT[unit]);
   const isOutside = (value: number | undefined, from: number, to: number): boolean =>
     value !== undefined && (value < from || value > to);
-  if (isOutside(sizeGiB, least.sizeGiB, most.sizeGiB)) return `has ${least.sizeGiB} to ${count(most.sizeGiB)} GiB`;
+  if (isOutside(sizeGiB, least.sizeGiB, most.sizeGiB)) return `supports ${least.sizeGiB} to ${count(most.sizeGiB)} GiB`;
   const made = smallestVolume(type, given);
   const lacksIops = iops !== undefined && iops !== made.iops;
   const lacksThroughput = mibPerS !== undefined && mibPerS !== made.mibPerS;
   if (ratios === undefined) {
     const namesOnlySpeed = sizeGiB === undefined && (iops ?? mibPerS) !== undefined;
-    return namesOnlySpeed || lacksIops || lacksThroughput ? 'gets its IOPS and throughput from its size' : undefined;
+    return namesOnlySpeed || lacksIops || lacksThroughput ? 'derives its IOPS and throughput from its size' : undefined;
   }
-  if (iops !== undefined && !Number.isInteger(iops)) return 'has whole IOPS';
-  if (isOutside(iops, least.iops, most.iops)) return `has ${count(least.iops)} to ${count(most.iops)} IOPS`;
-  if (lacksIops) return `has at most ${count(ratios.iopsPerGiB)} IOPS per GiB`;
+  if (iops !== undefined && !Number.isInteger(iops)) return 'needs a whole number of IOPS';
+  if (isOutside(iops, least.iops, most.iops)) return `supports ${count(least.iops)} to ${count(most.iops)} IOPS`;
+  if (lacksIops) return `supports at most ${count(ratios.iopsPerGiB)} IOPS per GiB`;
   if (base.mibPerS === 0) {
     return mibPerS !== undefined && (iops === undefined || lacksThroughput)
-      ? 'gets its throughput from its IOPS'
+      ? 'derives its throughput from its IOPS'
       : undefined;
   }
   if (isOutside(mibPerS, base.mibPerS, most.mibPerS))
-    return `has ${sold(base.mibPerS)} to ${sold(most.mibPerS)} ${unit}`;
+    return `supports ${sold(base.mibPerS)} to ${sold(most.mibPerS)} ${unit}`;
   if (!lacksThroughput) return undefined;
-  const perIops = `has at most ${sold(ratios.mibPerSPerIops)} ${unit} per IOPS`;
+  const perIops = `supports at most ${sold(ratios.mibPerSPerIops)} ${unit} per IOPS`;
   return iops === undefined ? `${perIops} and ${count(ratios.iopsPerGiB)} IOPS per GiB` : perIops;
 }

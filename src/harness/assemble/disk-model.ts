@@ -25,7 +25,7 @@ const LEVELS = [
 export function modelFromProbe(probe: Probe, name: string): DiskModel {
   if (!isMeasured(probe.walFsyncMs) || probe.durationS === undefined || probe.durationS === 0) {
     throw new OperationError(
-      `${probe.path}: a disk model needs a probe of the WAL: use --recipe member, wal, ladder or sustained`,
+      `${probe.path}: a disk model needs WAL fsync measurements: use --recipe member, wal, ladder or sustained`,
     );
   }
   const byRate = (probe.ladder ?? []).flatMap(({ withinBudget, ratePerS, serviceMs }) =>
@@ -33,7 +33,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
   );
   const whole = probe.sustained?.burst?.walFsyncMs ?? probe.walFsyncMs;
   const { stalls, share } = stallsOf(probe, probe.durationS);
-  const beside = probe.method?.judgedBeside === undefined ? '' : ` beside ${probe.method.judgedBeside}`;
+  const beside = probe.method?.judgedBeside === undefined ? '' : ` with ${probe.method.judgedBeside}`;
   const tables =
     byRate.length > 0
       ? byRate
@@ -42,7 +42,7 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
   const objection = modelObjection(probe);
   return {
     name,
-    title: `${probe.volume.class ?? 'volume'} under ${probe.path}, measured${beside}`,
+    title: `${probe.volume.class ?? 'volume'} at ${probe.path}, measured${beside}`,
     asOf: probe.startedAt?.slice(0, 10) ?? 'unknown',
     sources: [`etcdmark probe ${probe.path} --recipe ${probe.recipe ?? 'wal'}: ${probe.walFsyncMs.count} samples`],
     confidence: 'measured',
@@ -123,7 +123,7 @@ function modelObjection(probe: Probe): DiskModel['objection'] {
   const check = objection(probe);
   if (check === undefined) return undefined;
   const { verdict, because, text } = 'text' in check ? check : wordedCheck(check);
-  if (verdict === 'inconclusive') return { verdict, text: `its probe was inconclusive, because ${because}` };
+  if (verdict === 'inconclusive') return { verdict, text: `inconclusive when probed, because ${because}` };
   const profile = probe.load?.name;
-  return { verdict: 'fail', profile, text: `as probed${profile === undefined ? '' : ` under ${profile}`}: ${text}` };
+  return { verdict: 'fail', profile, text: profile === undefined ? text : `${text} with the ${profile} workload` };
 }

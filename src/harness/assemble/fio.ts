@@ -69,12 +69,12 @@ function warnings({ syncs, writes }: FioJob, { checks, obstacle, writesWaited, l
   if (obstacle?.id === 'fio-unlike-wal') return found;
   if (writesWaited) {
     const figure = p99Of(writes!) > 0 ? `p99 ${formatMs(p99Of(writes!))}` : `minimum ${formatMs(writes!.minMs ?? 0)}`;
-    const text = `The writes waited, as with --direct or --sync: ${figure}. The syncs after them: p99 ${formatMs(p99Of(syncs!))}.`;
+    const text = `The writes blocked on the disk (${figure}), as they do with --direct or --sync. The fsync p99 alone was ${formatMs(p99Of(syncs!))}.`;
     found.push({ code: 'fio-writes-wait', text });
   }
   if (isStall(longestMs)) {
-    const call = longestMs === syncs!.maxMs ? 'sync' : 'write';
-    const text = `The longest ${call} took ${formatMs(longestMs)}; a stall of ${formatMs(stallLimitMs())} can cost etcd its leader.`;
+    const call = longestMs === syncs!.maxMs ? 'fsync' : 'write';
+    const text = `The longest ${call} took ${formatMs(longestMs)}. A stall of ${formatMs(stallLimitMs())} can trigger a leader election.`;
     found.push({ code: 'fio-stall', text });
   }
   return found;

@@ -17,7 +17,9 @@ export function probeResult(measured: MeasuredProbe): Probe {
   const warnings = [
     ...document.warnings,
     ...judged.warnings.flatMap((warning) => wordedWarnings(warning, observations, unsafe)),
-    ...(uncounted ? [{ code: 'stall', text: `${checkText(uncounted)}. The fio test does not count that.` }] : []),
+    ...(uncounted
+      ? [{ code: 'stall', text: `${checkText(uncounted)}. The fio recipes report stalls but do not fail on them.` }]
+      : []),
   ];
   return {
     ...document,
@@ -74,6 +76,6 @@ export function withSizing(probe: Probe, sizing: Sizing | undefined): Probe {
 export function worstProbe(probes: readonly Probe[]): Probe {
   const [worst, ...others] = worstFirst(probes.toSorted((a, b) => (b.walFsyncMs.p99 ?? 0) - (a.walFsyncMs.p99 ?? 0)));
   if (others.length === 0) return worst!;
-  const text = `This is the worst of ${probes.length} results. The others: ${others.map(({ path, verdict }) => `${path}: ${verdict}`).join('; ')}.`;
+  const text = `This is the worst of ${probes.length} results. Other results: ${others.map(({ path, verdict }) => `${path}: ${verdict}`).join('; ')}.`;
   return { ...worst!, warnings: [...worst!.warnings, { code: 'other-jobs', text }] };
 }

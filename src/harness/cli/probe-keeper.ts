@@ -29,7 +29,7 @@ export function probeKeeper(
       if (probes.length === 0 || (stored === undefined && !isAllThereIs && signal.reason !== 'SIGHUP')) return;
       await addToHistory(directory, probes).then(
         (files) => progress.note(`wrote ${files.join(', ')}`),
-        () => progress.note(`cannot store the probe in ${directory}: start etcdmark in a folder that you may write to`),
+        () => progress.note(`cannot save the result in ${directory}: run etcdmark from a writable directory`),
       );
     },
   };

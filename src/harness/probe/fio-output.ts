@@ -14,7 +14,7 @@ type Refuse = (why: string) => never;
 
 const MS_PER: Readonly<Record<string, number>> = { nsec: 1e-6, usec: 1e-3, msec: 1 };
 const FACTORS: Readonly<Record<string, number>> = { '': 1, k: 1e3, M: 1e6, G: 1e9 };
-const CUT_OFF = 'is cut off or damaged: save all that fio prints';
+const CUT_OFF = 'is truncated or corrupt: provide the complete fio output';
 /** The options that open the file with O_DIRECT, O_SYNC or O_DSYNC. Source: fio(1), "I/O type". */
 const UNBUFFERED = /\b(?:direct=1|buffered=0|sync=(?:1|d?sync))\b/;
 
@@ -40,7 +40,7 @@ function jobsIn(text: string, name: string): FioJob[] {
   const refuse: Refuse = (why) => {
     throw new UsageError(`${name} ${why}`);
   };
-  if (text.trim() === '') refuse('is empty: see whether fio has run');
+  if (text.trim() === '') refuse('is empty: check that fio ran');
   const summaries = summariesIn(text);
   const documents = documentsIn(text, name);
   // People shorten the JSON above the last lines of etcd-perf. These alone never pass.
@@ -54,18 +54,19 @@ function jobsIn(text: string, name: string): FioJob[] {
     (job, i) => i < ofJson.length || !all.some((one, k) => k !== i && quotes(job, one) && (k < i || !quotes(one, job))),
   );
   if (jobs.some(({ syncs }) => syncs !== undefined && percentileMs(syncs, 99) === undefined))
-    refuse('has no percentile 99 of the syncs: run fio without --percentile_list, and save all that it prints');
+    refuse('has no fsync p99: run fio without --percentile_list, and provide the complete output');
   const failed = jobs.find(({ error }) => error !== 0);
   if (failed === undefined && text.includes('fio: io_u error'))
-    refuse('reports an I/O error: fix that, and run fio again');
+    refuse('reports an I/O error: fix the error and run fio again');
   if (jobs.some(({ syncs }) => syncs !== undefined)) return jobs;
-  if (failed !== undefined) refuse(`has no syncs, because fio ended with error ${failed.error}: run fio again`);
-  if (jobs.length > 0) refuse('has no syncs: run fio with --fdatasync=1, in version 3.5 or newer');
+  if (failed !== undefined)
+    refuse(`has no fsync latencies, because fio ended with error ${failed.error}: run fio again`);
+  if (jobs.length > 0) refuse('has no fsync latencies: run fio with --fdatasync=1 (fio 3.5 or later)');
   if (/^\d;[^;\n]*;[^;\n]*;/m.test(text))
-    refuse("is in fio's terse format, which has no syncs: use --output-format=json");
+    refuse("is in fio's terse format, which has no fsync latencies: use --output-format=json");
   return refuse(
     otherToolText(text, 'fio') ??
-      "is not the JSON output of fio, nor its text: it has no 'fio version' and no 'sync percentiles'",
+      "is not fio output (text or JSON): it contains neither 'fio version' nor 'sync percentiles'",
   );
 }
 
@@ -158,7 +159,7 @@ const DocumentSchema = z.object({
 
 function jobsOfJson(document: unknown, refuse: Refuse): FioJob[] {
   const { data, error } = DocumentSchema.safeParse(document);
-  if (error !== undefined) refuse(`has no valid '${error.issues[0]!.path.join('.')}': save all that fio prints`);
+  if (error !== undefined) refuse(`has no valid '${error.issues[0]!.path.join('.')}': provide the complete fio output`);
   const jobs = data.jobs ?? data.client_stats?.filter(({ jobname }) => jobname !== 'All clients') ?? [];
   // A version of fio writes `sync` for every job or for none.
   if (new Set(jobs.map(({ sync }) => sync === undefined)).size !== 1) refuse(CUT_OFF);
@@ -298,6 +299,6 @@ function checked(times: FioTimes, refuse: Refuse): FioTimes {
   const isInOrder = percentiles.every(
     ({ level, ms }, i) => level > 0 && level <= 100 && ms < Infinity && ms <= (percentiles[i + 1]?.ms ?? topMs),
   );
-  if (!(isInOrder && minMs <= maxMs && meanMs <= topMs)) refuse('is damaged: its figures contradict each other');
+  if (!(isInOrder && minMs <= maxMs && meanMs <= topMs)) refuse('is corrupt: its latency values contradict each other');
   return { ...times, percentiles };
 }

@@ -18,7 +18,7 @@ export function parseFio(text: string, name: string): FioFigures {
   const { version, syncs, samples = 0 } = parseFioOutput(text, name).find((job) => job.syncs !== undefined)!;
   const at = (level: number): number => {
     const ms = percentileMs(syncs!, level);
-    if (ms === undefined) throw new UsageError(`${name} has no percentile ${level} of the syncs`);
+    if (ms === undefined) throw new UsageError(`${name} has no fsync p${level}`);
     return ms;
   };
   return { version, samples, p50Ms: at(50), p99Ms: at(99), p999Ms: at(99.9) };

@@ -58,7 +58,7 @@ export interface MemberHealth {
 export async function memberHealth(tree: Tree, live: LiveEtcd): Promise<MemberHealth> {
   const healthOf = ({ values: { hasLeader, leaderChanges = 0 } }: Reading): MemberHealth | undefined =>
     hasLeader === undefined ? undefined : { hasLeader: hasLeader === 1, leaderChanges };
-  const reading = await firstReading(metricsAddresses(tree, live), readOverHttp, 'is not that of an etcd', healthOf);
+  const reading = await firstReading(metricsAddresses(tree, live), readOverHttp, 'has no etcd metrics', healthOf);
   if ('unreadable' in reading) throw new OperationError(reading.unreadable);
   return reading.found;
 }
@@ -71,7 +71,7 @@ async function firstReading<T>(
   find: (reading: Reading) => T | undefined,
 ): Promise<{ found: T } | { unreadable: string }> {
   if ('unreadable' in addresses) return addresses;
-  let unreadable = 'the addresses of its metrics are unknown';
+  let unreadable = 'its metrics address is unknown';
   for (const address of addresses) {
     try {
       const found = find(readingOf(address.url, 0, await read(address)));
@@ -79,7 +79,7 @@ async function firstReading<T>(
       unreadable = `${address.url}/metrics ${lack}`;
     } catch (error) {
       const isLate = errorCode(error) === 'ABORT_ERR';
-      unreadable = `${address.url}/metrics${isLate ? ` did not answer within ${TIMEOUT_MS / 1_000} s` : `: ${errorMessage(error)}`}`;
+      unreadable = `${address.url}/metrics${isLate ? ` did not respond within ${TIMEOUT_MS / 1_000} s` : `: ${errorMessage(error)}`}`;
     }
   }
   return { unreadable };

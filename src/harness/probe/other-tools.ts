@@ -8,30 +8,30 @@ const TOOLS: readonly (readonly [mark: RegExp, name: string, instead: string])[]
   [
     /\b(?:PASS|FAIL): (?:Throughput|Slowest request|Stddev)/,
     'etcdctl check perf',
-    `it does not show the disk, so ${PROBE}, or etcdmark diagnose on the cluster`,
+    `it does not measure the disk, so ${PROBE}, or etcdmark diagnose on the cluster`,
   ],
   [
     /ENDPOINT.{0,300}DB SIZE|"Status": ?\{\s*"header"|, [\da-f]{12,16}, 3\.\d+\.\d+, /,
     'etcdctl endpoint status',
-    'it has no latencies, so run etcdmark diagnose on the cluster. Its DB SIZE is for etcdmark plan --database-size',
+    'it has no latencies, so run etcdmark diagnose on the cluster. Pass its DB SIZE to etcdmark plan --database-size',
   ],
-  [/\d\+\d+ records out|\bbytes .{0,40}copied, /, 'dd', `it has no p99 of the syncs, so ${PROBE}`],
-  [/ioping statistics|: request=\d+ time=/, 'ioping', `it has no p99 of the syncs, so ${PROBE}`],
+  [/\d\+\d+ records out|\bbytes .{0,40}copied, /, 'dd', `it has no fsync p99, so ${PROBE}`],
+  [/ioping statistics|: request=\d+ time=/, 'ioping', `it has no fsync p99, so ${PROBE}`],
   [
     /Write latency is (?:ok|high)|Filesystem (?:Performance|(?:Write )?Latency)/i,
     'Troubleshoot',
-    `it has no count of the syncs, so ${PROBE}`,
+    `it has no fsync count, so ${PROBE}`,
   ],
   [
     /Compare file sync methods using|\b(?:open_(?:data)?sync|fdatasync|fsync) +[\d.]+ ops\/sec/i,
     'pg_test_fsync',
-    `it has averages but no p99 of the syncs, so ${PROBE}`,
+    `it has averages but no fsync p99, so ${PROBE}`,
   ],
   [
     // kbench spells it "Comparsion".
     /\bFIO Benchmark (?:Compar\w+ )?Summary\s+For:|\b(?:IOPS|Latency in ns) \(Read\/Write\)/i,
     'kbench',
-    `it has no p99 of the syncs, so ${PROBE}`,
+    `it has no fsync p99, so ${PROBE}`,
   ],
   [FIO_MARK, 'fio', 'use etcdmark probe --from-fio'],
 ];

@@ -28,16 +28,17 @@ function faultOf(tree: Tree, directory: string): string | undefined {
     .filter((listed) => !mounts.some((one) => one.mountPoint === listed))
     .map(realPath)
     .find((listed) => isWithin(directory, listed) && !isWithin(mountPoint, listed));
-  if (missing !== undefined) return `belongs on ${missing}, which /etc/fstab lists but is not mounted: mount it first`;
+  if (missing !== undefined) return `belongs on ${missing}, which is in /etc/fstab but not mounted: mount it first`;
   const isOnRoot = device !== undefined && device.name === root.device?.name;
   const isPlaced = directory === mountPoint || (dirname(directory) === mountPoint && mountPoint !== SHARED_AS_PARENT);
   if (isOnRoot || SHARED.includes(mountPoint) || !isPlaced) {
-    return `is on ${isOnRoot ? 'the root filesystem' : mountPoint}, not on a mount of its own: mount the volume there first`;
+    return `is on ${isOnRoot ? 'the root filesystem' : mountPoint}, not on a dedicated mount: mount the volume there first`;
   }
   // In a container the root has no device to compare with, and every folder of the host comes as a mount.
   if (root.device !== undefined) return undefined;
-  const instead = 'mount the volume on the host, and give the container its mount point';
-  if (!isWhole(mount)) return `is on the folder ${mount.root} of ${mount.source}, not on a whole volume: ${instead}`;
+  const instead = 'mount the volume on the host, and pass its mount point to the container';
+  if (!isWhole(mount))
+    return `is on the subdirectory ${mount.root} of ${mount.source}, not on a whole volume: ${instead}`;
   return isRootOfHost(mounts, mount) ? `is on the root filesystem of the host: ${instead}` : undefined;
 }
 

@@ -12,9 +12,9 @@ import type { Probe } from '../results/run/index.ts';
 import { latencyFrom, newHistogram, recordMs } from '../results/histogram.ts';
 
 const CONNECT_ERRORS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'the connection is refused; check that a member is running there',
-  ENOTFOUND: 'the host name is unknown',
-  EHOSTUNREACH: 'there is no route to the host',
+  ECONNREFUSED: 'connection refused; check that a member is running there',
+  ENOTFOUND: 'unknown host name',
+  EHOSTUNREACH: 'no route to host',
 };
 
 export type PeerRtt = NonNullable<Probe['peers']>[number];
@@ -82,7 +82,7 @@ function connected(host: string, port: number, address: string, timeoutMs: numbe
       reject(new OperationError(`cannot connect to peer ${address}: ${why}`));
     };
     socket.once('connect', () => resolve(socket));
-    socket.once('timeout', () => refuse(`no answer within ${timeoutMs} ms`));
+    socket.once('timeout', () => refuse(`no response within ${timeoutMs} ms`));
     socket.on('error', (error) => refuse(CONNECT_ERRORS[errorCode(error) ?? ''] ?? error.message));
   });
 }

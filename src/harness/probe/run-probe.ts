@@ -127,7 +127,7 @@ async function runRecipe(
     const goesOn = (soFar: Measurement): boolean => {
       if (!measuring.goesOn?.(soFar)) return false;
       leftS += measuring.maxDurationS;
-      const notice = `${path} is near a limit, so the probe goes on, for five minutes at most.`;
+      const notice = `${path} is close to a limit. Extending the probe to at most 5 min.`;
       const progress = { phase, elapsedS: soFar.durationS, leftS: measuring.maxDurationS, p99Ms: undefined };
       report(isProlonged ? progress : { ...progress, notice });
       return (isProlonged = true);
@@ -163,8 +163,8 @@ async function runRecipe(
   };
   const result = await recipe.run(context);
   if (result.main.samples === 0) {
-    if (signal?.aborted === true) throw new OperationError('interrupted before the first sync');
-    throw new OperationError('the probe ended before the first sync: use a longer --duration');
+    if (signal?.aborted === true) throw new OperationError('interrupted before the first fsync');
+    throw new OperationError('the probe ended before the first fsync: use a longer --duration');
   }
   const shareOf = (ms: number): number => shareOfTime(ms / 1000, measured.durationS);
   return {

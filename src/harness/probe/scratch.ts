@@ -21,7 +21,7 @@ export const AS_OWNER = 'run as its owner';
 export function probedDirectory(path: string): string {
   try {
     if (!statSync(path).isDirectory()) {
-      throw new UsageError(`${path} is not a directory: give the directory for etcd’s data`);
+      throw new UsageError(`${path} is not a directory: specify etcd’s data directory`);
     }
     return realpathSync(path);
   } catch (error) {
@@ -29,7 +29,7 @@ export function probedDirectory(path: string): string {
     // A link may point to a directory that does not exist yet.
     const linked = attempt(() => resolve(dirname(path), readlinkSync(path)));
     if (code === 'ENOENT') return probedDirectory(linked ?? dirname(resolve(path)));
-    if (code === 'ENOTDIR') throw new UsageError(`${path} is below a file: give the directory for etcd’s data`);
+    if (code === 'ENOTDIR') throw new UsageError(`${path} has a file as a parent: specify etcd’s data directory`);
     if (code === 'EACCES') throw new OperationError(`${path} is not accessible: ${AS_OWNER}`);
     throw error;
   }
@@ -41,7 +41,7 @@ export function makeScratch(path: string, neededBytes: number, disk: Disk): Scra
   const freeBytes = disk.freeBytes(path);
   if (freeBytes < neededBytes) {
     throw new OperationError(
-      `${path} has too little free space: the probe needs ${formatBytes(neededBytes)}, but only ${formatBytes(freeBytes)} are free`,
+      `${path} does not have enough free space: the probe needs ${formatBytes(neededBytes)}, but only ${formatBytes(freeBytes)} is available`,
     );
   }
   let folder: OwnFolder;
@@ -63,7 +63,7 @@ export function makeScratch(path: string, neededBytes: number, disk: Disk): Scra
 
 function makeError(path: string, code: string | undefined): Error {
   if (code === 'EROFS')
-    return new OperationError(`${path} is read-only: give a writable directory on the volume for etcd’s data`);
+    return new OperationError(`${path} is read-only: specify a writable directory on etcd’s data volume`);
   if (code === 'EACCES' || code === 'EPERM') {
     return new OperationError(`${path} is not writable by this user: ${AS_OWNER} (etcd's data directory is 0700)`);
   }

@@ -103,7 +103,7 @@ export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironm
   const recipe = recipeOf(given);
   const path = probedDirectory(given.path);
   if (given.requireMount) assertOwnMount(tree, given.path);
-  const missing = `${resolve(given.path)} does not exist yet, so the probe uses ${path}. If etcd gets a disk of its own, mount it first.`;
+  const missing = `${resolve(given.path)} does not exist yet, so the probe uses ${path}. If etcd will use a dedicated volume, mount it first.`;
   const warnings = existsSync(given.path) ? [] : [{ code: 'missing-path', text: missing }];
   const live = liveEtcdAt(path, tree) ?? environment.liveEtcd;
   const paced = protectLiveEtcd(given, recipe, live);

@@ -28,7 +28,7 @@ export async function historyWith(
       const probe = parseStoredProbe(await readResultText(file), file);
       if (keys.has(historyKey(probe))) earlier.push(probe);
     } catch (error) {
-      warn(`left out of the history: ${errorMessage(error)}`);
+      warn(`skipped a history file: ${errorMessage(error)}`);
     }
   }
   return [...earlier, ...probes];

@@ -57,7 +57,7 @@ function doubtAbout(check: Check, probe: Probe): Pick<Check, 'doubt' | 'because'
   });
   const obstacle = probe.warnings.find(({ rulesOutVerdict }) => rulesOutVerdict);
   if (obstacle !== undefined) return doubted(obstacle.code, remedyText(obstacle.code as DoubtCode) ?? obstacle.text);
-  const longer = `To decide, run etcdmark probe with --duration ${WINDOW_S / 60}m.`;
+  const longer = `For a conclusive result, run etcdmark probe with --duration ${WINDOW_S / 60}m.`;
   if (check.needed !== undefined && check.measured === undefined) return doubted('not-measured', longer);
   const isOfTime = !['safety', 'size', 'iops', 'throughput'].includes(check.id);
   const isFinal = !isOfTime || (probe.durationS ?? 0) >= WINDOW_S - 1 || probe.secondsToDecide === null;

@@ -22,7 +22,7 @@ export function protectLiveEtcd(
   if (live === undefined) return;
   const next = live.needsRoot ? 'run as root to see which disk it uses (in a container, with SYS_PTRACE)' : instead;
   throw new UsageError(
-    `${live.directory}: ${live.evidence}, and the load would slow it down: ${next}, or add --live-etcd-at-risk`,
+    `${live.directory}: ${live.evidence}, and the workload would slow it down: ${next}, or add --live-etcd-at-risk`,
   );
 }
 

@@ -14,7 +14,7 @@ export const NEIGHBOUR_OPTIONS = {
   neighbour: option(
     '--neighbour',
     oneOf(NEIGHBOURS, 'NAME'),
-    `Other work on the members’ disk or disk model: ${NEIGHBOURS.join(', ')}`,
+    `Add competing I/O on the members’ disk or disk model: ${NEIGHBOURS.join(', ')}`,
   ),
 };
 
@@ -24,7 +24,7 @@ type NeighbourArguments = Values<typeof NEIGHBOUR_OPTIONS>;
 export function checkNeighbour(spec: TargetSpec, { neighbour }: NeighbourArguments): number {
   if (neighbour === undefined) return 0;
   if (spec.kind === 'endpoints') {
-    throw new UsageError('--neighbour needs members that are started for the run: use --etcd instead of --endpoints');
+    throw new UsageError('--neighbour only works with members that etcdmark starts: use --etcd instead of --endpoints');
   }
   if (spec.kind === 'bundled' && spec.diskModel !== undefined) {
     withNeighbour(readModel(spec.diskModel), neighbour);

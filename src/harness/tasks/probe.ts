@@ -56,59 +56,57 @@ const BUDGET_NAMES = Object.values(WAL_BUDGETS)
 
 const RECIPE_NAMES = RECIPES.map(({ name }) => name);
 
-export const ENDURANCE_OPTION = option(
-  '--endurance',
-  bytes,
-  'What the drive can write in its life (TBW), such as 600TB',
-);
+export const ENDURANCE_OPTION = option('--endurance', bytes, 'Rated write endurance of the drive (TBW), such as 600TB');
 
-export const PROBED_CLUSTER = withDefaults({ profile: DEFAULT_PROFILE, databaseBytes: 'what the load leaves in it' });
+export const PROBED_CLUSTER = withDefaults({ profile: DEFAULT_PROFILE, databaseBytes: 'estimated from the workload' });
 
 export const PROBE_OPTIONS = {
-  path: listOption('path', text('PATH'), 'Directories on the disks to probe (default: this directory)'),
-  recipe: option('--recipe', oneOf(RECIPE_NAMES, 'RECIPE'), `How to measure: ${RECIPE_NAMES.join(', ')}`, 'member'),
+  path: listOption('path', text('PATH'), 'Directories on the disks to probe (default: the current directory)'),
+  recipe: option(
+    '--recipe',
+    oneOf(RECIPE_NAMES, 'RECIPE'),
+    `I/O pattern to test: ${RECIPE_NAMES.join(', ')}`,
+    'member',
+  ),
   ...ACCEPTANCE_OPTIONS,
   ...PROBED_CLUSTER,
   enduranceBytes: ENDURANCE_OPTION,
   budget: option(
     '--budget',
     { placeholder: 'BUDGET', parse: parseBudget },
-    `Limit for the p99 of fsync: ${BUDGET_NAMES}, or a time such as 8ms`,
+    `WAL fsync p99 limit: ${BUDGET_NAMES}, or a duration such as 8ms`,
   ),
   strictCommits: STRICT_OPTION,
   durationS: option(
     '--duration',
     measuredSeconds,
-    'Time for each path, such as 30s (default: a minute, and up to five near a limit)',
+    'Duration per path, such as 30s (default: 1m, or up to 5m if a result is near a limit)',
   ),
-  ratePerS: option(
-    '--rate',
-    perSecond,
-    'Synced writes per second, evenly spaced (default: as the profile or recipe says)',
-  ),
-  confidence: option('--confidence', confidence, 'How sure a verdict on a p99 must be (default: 0.95)'),
+  ratePerS: option('--rate', perSecond, 'Constant rate of fsyncs per second (default: set by the profile or recipe)'),
+  confidence: option('--confidence', confidence, 'Confidence level for p99 checks (default: 0.95)'),
   recordSizes: option(
     '--record-sizes',
     { placeholder: 'BYTES:WEIGHT,...', parse: parseRecordSizes },
-    'Sizes of the WAL records (default: those of Kubernetes)',
+    'WAL record sizes (default: a typical Kubernetes mix)',
   ),
   projectedRatePerS: option(
     '--project-rate',
     perSecond,
-    'With --recipe sustained: tell when burst credits run out at this many synced writes per second',
+    'With --recipe sustained: estimate when burst credits run out at this fsync rate',
   ),
   neighbours: listOption(
     '--neighbour',
     oneOf(NEIGHBOURS, 'NAME'),
-    `With --recipe together: other work on the disk, of ${NEIGHBOURS.join(', ')} (default: all)`,
+    `With --recipe together: competing I/O to add, from ${NEIGHBOURS.join(', ')} (default: all)`,
   ),
-  seed: option('--seed', seed, 'Seed of the written data', '1'),
+  seed: option('--seed', seed, 'Random seed for the written data', '1'),
   liveEtcdAtRisk: toggle('--live-etcd-at-risk', 'Allow heavy probes on a disk that a running etcd uses'),
-  fromFio: option('--from-fio', text('FILE'), 'Judge the text or JSON that fio printed; - is standard input'),
-  withFio: toggle(
-    '--with-fio',
-    'With a fio recipe: also alternate with fio itself, and tell whether the results differ',
+  fromFio: option(
+    '--from-fio',
+    text('FILE'),
+    'Evaluate fio output (text or JSON) instead of probing; - reads standard input',
   ),
+  withFio: toggle('--with-fio', 'With a fio recipe: also run fio itself, and compare the results'),
   peer: PEER_OPTIONS.peer,
   label: LABEL_OPTION,
   metricsListen: METRICS_LISTEN_OPTION,
@@ -153,7 +151,7 @@ function withUsableCluster(args: ProbeArguments, context: TaskContext): ProbeArg
     return without(args, OF_LOAD, context, (flag) => noEffectText(flag, args.recipe, 'profile'));
   }
   if (args.ratePerS === undefined) return args;
-  return without(args, OF_LOAD, context, (flag) => `${flag} and --rate both set the load: remove one`);
+  return without(args, OF_LOAD, context, (flag) => `${flag} and --rate both set the workload: remove one`);
 }
 
 function noEffectText(flag: string, recipe: string, option: keyof RecipeOptions): string {
@@ -181,7 +179,9 @@ function assertCombination(args: ProbeArguments): void {
     throw new UsageError(`--with-fio has no effect with --recipe ${recipe.name}: use it with ${users.join(', ')}`);
   }
   if (args.plan !== undefined && (ratePerS ?? recordSizes) !== undefined) {
-    throw new UsageError(`--plan has its own load: remove ${ratePerS === undefined ? '--record-sizes' : '--rate'}`);
+    throw new UsageError(
+      `--plan already defines the workload: remove ${ratePerS === undefined ? '--record-sizes' : '--rate'}`,
+    );
   }
   if (fromFio === undefined) return;
   if (args.path.length > 0) throw new UsageError(notWithFioText('a path'));

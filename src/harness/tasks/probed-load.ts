@@ -73,7 +73,7 @@ export function describedLoad(
   context: TaskContext,
 ): ProbedLoad {
   if (args.plan !== undefined) {
-    const refusal = (flag: string): string => `--plan describes the cluster already: remove ${flag}`;
+    const refusal = (flag: string): string => `--plan already describes the cluster: remove ${flag}`;
     without(args, [...OF_LOAD, 'databaseBytes'], context, refusal);
     const load = loadOfPlan(readPlan(args.plan, context));
     return { ...load, cluster: { ...load.cluster, ...definedOf({ peerRttMs: args.peerRttMs }) } };

@@ -16,80 +16,89 @@ import {
 } from '../results/run/index.ts';
 import { smallVolumeText } from './sizing.ts';
 
-/** `fault` continues "The disk …". */
-const NAMES: Readonly<Record<CheckId, { name: string; fault: string }>> = {
-  safety: { name: 'Safety', fault: 'is unsafe' },
-  size: { name: 'Free space', fault: 'is too small' },
-  throughput: { name: 'Throughput', fault: 'has too little throughput' },
-  iops: { name: 'IOPS', fault: 'has too few IOPS' },
-  stall: { name: 'Longest stall', fault: 'stalls too long' },
-  'wal-fsync': { name: 'WAL fsync p99', fault: 'is too slow' },
-  'backend-commit': { name: 'Backend commit p99', fault: 'commits too slowly' },
-  'write-wait': { name: 'Write wait p99', fault: 'makes writes wait too long' },
+interface CheckNames {
+  readonly name: string;
+  /** Completes "The disk …". */
+  readonly fault: string;
+  /** The reason that the headline of a failed probe gives. */
+  readonly failure: string;
+}
+
+const NAMES: Readonly<Record<CheckId, CheckNames>> = {
+  safety: { name: 'Durability', fault: 'is unsafe', failure: 'a power failure can lose data' },
+  size: { name: 'Free space', fault: 'is too small', failure: 'not enough free space' },
+  throughput: { name: 'Throughput', fault: 'has too little throughput', failure: 'throughput is too low' },
+  iops: { name: 'IOPS', fault: 'has too few IOPS', failure: 'IOPS are too low' },
+  stall: { name: 'Longest stall', fault: 'stalls too long', failure: 'I/O stalled for too long' },
+  'wal-fsync': { name: 'WAL fsync p99', fault: 'is too slow', failure: 'fsync latency is too high' },
+  'backend-commit': { name: 'Backend commit p99', fault: 'commits too slowly', failure: 'commit latency is too high' },
+  'write-wait': {
+    name: 'Write latency p99 (with queueing)',
+    fault: 'delays writes too long',
+    failure: 'write latency is too high',
+  },
 };
 
-/** Also for the id of a check that only another release has. */
-export function checkNames(id: string): { name: string; fault: string } {
+/** Also accepts the id of a check from another release. */
+export function checkNames(id: string): CheckNames {
   return Object.hasOwn(NAMES, id) ? NAMES[id as CheckId] : { ...NAMES['wal-fsync'], name: id.replaceAll('-', ' ') };
 }
 
-const ON_ITS_VOLUME = 'Probe the volume for etcd’s data.';
-const NO_CACHE = 'Find the layer that answers syncs from a cache, and turn that off.';
-const DEDICATED_CPUS = 'Test it on a machine with dedicated CPUs.';
-export const MORE_CPUS = 'Stop other work on this machine, or use one with more CPUs.';
-export const NO_RESERVE = 'It has no reserve for this load.';
+const PROBE_DATA_VOLUME = 'Probe a directory on the volume that will hold etcd’s data.';
+const NO_CACHE = 'Find the storage layer that acknowledges fsync from a cache, and disable that cache.';
+const DEDICATED_CPUS = 'Repeat the test on a host with dedicated CPUs.';
+const DIAGNOSE = 'To check whether this still happens, run etcdmark diagnose.';
+export const MORE_CPUS = 'Stop other processes on this host, or use a host with more CPUs.';
+export const NO_RESERVE = 'The disk has no headroom for this workload.';
 
-/** Why a check is inconclusive, and for a doubt from outside, what removes it. */
+/** Why a check is inconclusive, and the next step if the reason is external to the disk. */
 const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: string]>> = {
-  'not-measured': ['not everything was measured'],
+  'not-measured': ['some metrics were not measured'],
   'few-samples': ['there are too few samples'],
-  'near-limit': ['it is too close to a limit'],
+  'near-limit': ['the result is too close to a limit'],
   bucket: ['the limit lies inside a bucket of etcd’s histogram'],
-  memory: ['this folder is in memory', ON_ITS_VOLUME],
-  overlay: ['this folder is inside a container', ON_ITS_VOLUME],
-  'network-filesystem': ['this is a network filesystem', 'Give etcd a block device.'],
-  implausible: ['syncs do not reach the disk', NO_CACHE],
-  'too-fast': ['a cache answers instead of the disk', NO_CACHE],
-  'no-flush': ['syncs do not flush the disk’s cache', NO_CACHE],
-  'coarse-clock': ['the clock of this machine is too coarse', 'Use a finer clock source.'],
-  unfinished: ['the probe had not ended', 'Probe again.'],
+  memory: ['the directory is on an in-memory filesystem', PROBE_DATA_VOLUME],
+  overlay: ['the directory is on a container’s overlay filesystem', PROBE_DATA_VOLUME],
+  'network-filesystem': ['the directory is on a network filesystem', 'Use a block device for etcd.'],
+  implausible: ['fsync does not reach the disk', NO_CACHE],
+  'too-fast': ['a cache acknowledges fsync instead of the disk', NO_CACHE],
+  'no-flush': ['fsync does not flush the disk’s write cache', NO_CACHE],
+  'coarse-clock': ['the host’s clock resolution is too low', 'Switch to a high-resolution clock source.'],
+  unfinished: ['the probe had not finished', 'Run the probe again.'],
   interrupted: ['the test was interrupted', 'Run the command again, and let it finish.'],
-  'cpu-wait': ['the CPU was busy', 'Stop other work on this machine, then probe again.'],
-  'steal-time': ['the host took CPU time from this machine', DEDICATED_CPUS],
-  'live-etcd-stalled': [
-    'the disk has stalled under the running etcd',
-    'To see whether it still stalls, run etcdmark diagnose.',
-  ],
-  'live-etcd-differs': [
-    'the running etcd has found the disk too slow',
-    'To see whether it still does, run etcdmark diagnose.',
-  ],
+  'cpu-wait': ['the probe was waiting for CPU', 'Stop other processes on this host, then run the probe again.'],
+  'steal-time': ['CPU steal time was high', DEDICATED_CPUS],
+  'live-etcd-stalled': ['the running etcd has recorded a disk stall', DIAGNOSE],
+  'live-etcd-differs': ['the running etcd has recorded high disk latency', DIAGNOSE],
   'fio-failed': ['fio ended with an error'],
   'fio-unlike-wal': [
     'the job does not resemble etcd’s WAL',
     'Run etcdmark probe on that disk, or run this in a directory on it: fio --name=etcd-test --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m --unlink=1',
   ],
   'fio-in-memory': [
-    'no disk syncs so fast',
-    'The syncs stayed in memory. Run fio with --directory on the disk for etcd, without --direct and --sync.',
+    'fsync latency is too low for a real disk',
+    'The writes stayed in memory. Run fio with --directory on the disk for etcd, without --direct and --sync.',
   ],
-  'fio-no-count': ['the number of samples is unknown', 'The count of samples is missing. Give all that fio printed.'],
-  'fio-no-maximum': ['the longest sync is unknown', 'The maximum is missing. Give all that fio printed.'],
+  'fio-no-count': ['the sample count is unknown', 'The sample count is missing. Provide the complete fio output.'],
+  'fio-no-maximum': [
+    'the maximum fsync latency is unknown',
+    'The maximum latency is missing. Provide the complete fio output.',
+  ],
   'fio-few-samples': ['there are too few samples', 'Run fio with a larger --size.'],
   'fio-slow-writes': [
-    'a write and its sync together can be over the limit',
-    'Run fio without --direct and --sync, or etcdmark probe on that disk.',
+    'write and fsync latency combined may exceed the limit',
+    'Run fio without --direct and --sync, or run etcdmark probe on that disk.',
   ],
   'fio-near-limit': [
     'the p99 is too close to the limit',
-    'fio keeps too few percentiles to decide. Run etcdmark probe on that disk.',
+    'fio reports too few percentiles for a verdict. Run etcdmark probe on that disk.',
   ],
-  probe: ['its probe was inconclusive'],
+  probe: ['the disk probe was inconclusive'],
 };
 
 /** A stored result can have the code of another release. */
 export function doubtText(code: string): string {
-  return DOUBTS[code as DoubtCode]?.[0] ?? 'it has a warning';
+  return DOUBTS[code as DoubtCode]?.[0] ?? 'the result has a warning';
 }
 
 /** What the remedies depend on. */
@@ -105,19 +114,19 @@ export function remedyText(code: NonNullable<DiskCheck['remedy']>, command?: Com
 export function remedyText(code: string, { durationFlag = '--duration', hasLinks }: Command = {}): string | undefined {
   const remedies: Record<DiskRemedy, string> = {
     'faster-disk': 'Use a faster disk.',
-    'faster-syncs': 'Use a disk with faster syncs.',
-    'faster-commits': 'For faster commits, raise the IOPS and the throughput of the volume.',
+    'faster-syncs': 'Use a disk with lower fsync latency.',
+    'faster-commits': 'For faster commits, increase the volume’s IOPS and throughput.',
     'larger-volume': 'Use a larger volume.',
-    'more-iops': 'Raise the IOPS of the volume, and check the limit of the machine.',
-    'more-throughput': 'Raise the throughput of the volume, and check the limit of the machine.',
-    'find-stalls': 'Find what else uses the disk or its host, or use another disk.',
-    'no-power-saving': 'Turn off the power saving of the disk, or use another one.',
-    'probe-longer': `To decide, probe for longer: ${durationFlag} ${WINDOW_S / 60}m`,
-    'higher-rate': 'To decide, probe at a higher rate.',
+    'more-iops': 'Increase the volume’s IOPS, and check the instance’s IOPS limit.',
+    'more-throughput': 'Increase the volume’s throughput, and check the instance’s throughput limit.',
+    'find-stalls': 'Look for other I/O on this disk or its host, or use a dedicated disk.',
+    'no-power-saving': 'Disable power saving on the disk, or use another disk.',
+    'probe-longer': `For a conclusive result, probe for longer: ${durationFlag} ${WINDOW_S / 60}m`,
+    'higher-rate': 'For a conclusive result, probe at a higher rate.',
     'measure-speed': `To measure IOPS and throughput, probe for longer: ${durationFlag} 60s`,
-    'disk-without-etcd': 'Probe a disk without etcd, or add --live-etcd-at-risk.',
-    'time-each-sync': 'To time each sync, run etcdmark probe on the disk of that member.',
-    'longer-load': 'To decide, give each load more time: --duration 60s',
+    'disk-without-etcd': 'Probe a disk that no etcd is using, or add --live-etcd-at-risk.',
+    'time-each-sync': 'For exact fsync latencies, run etcdmark probe on that member’s disk.',
+    'longer-load': 'For a conclusive result, run each workload for longer: --duration 60s',
     // One member has no links.
     shared: `Run this again with --members 1${hasLinks ? ', and without --link-rtt-ms' : ''}.`,
   };
@@ -135,48 +144,52 @@ export function shortageWords({
   const lost = `${formatShare(share)} of the time`;
   const [because, detail, next] = {
     'cpu-limit': [
-      `${member} gets too little CPU time`,
-      `the limit of its cgroup kept ${member} from running ${lost}`,
-      `Remove the CPU limit of ${member}, or raise it.`,
+      `${member} is CPU-throttled`,
+      `${member} was throttled by its cgroup CPU limit ${lost}`,
+      `Raise or remove the CPU limit of ${member}.`,
     ],
-    stopped: [`${member} was stopped`, `a signal kept ${member} stopped ${lost}`, `Find out what stops ${member}.`],
+    stopped: [
+      `${member} was stopped`,
+      `${member} was suspended by a signal ${lost}`,
+      `Find the process that suspends ${member}.`,
+    ],
     'steal-time': [
-      'the host took CPU time from this machine',
-      `${named} got no CPU ${lost}, mostly because of the host (steal time)`,
+      'CPU steal time was high',
+      `${named} was waiting for CPU ${lost}, mostly because of steal time`,
       DEDICATED_CPUS,
     ],
     'other-programs': [
-      'other programs kept the CPUs busy',
-      `other programs used ${formatNumber(otherCpus)} CPUs, and ${member} waited for one ${lost}`,
+      'other processes kept the CPUs busy',
+      `other processes used ${formatNumber(otherCpus)} CPUs, and ${member} was waiting for CPU ${lost}`,
       MORE_CPUS,
     ],
-    crowded: ['this machine is short of CPU', `${named} waited for a CPU ${lost}`, MORE_CPUS],
-    saturated: ['this machine is short of CPU', `${named} used all of its one CPU`, MORE_CPUS],
+    crowded: ['this host is short of CPU', `${named} was waiting for CPU ${lost}`, MORE_CPUS],
+    saturated: ['this host is short of CPU', `${named} saturated its only CPU`, MORE_CPUS],
   }[id] as [string, string, string];
   return { because, detail, next };
 }
 
 export function sharedDiskText(members: number): string {
-  return `${members} members shared this disk, which is ${members} times the load of production`;
+  return `${members} members shared this disk, so it had ${members} times the I/O of a production member`;
 }
 
-const RISK = 'Unsafe: a power cut can lose acknowledged writes';
+const RISK = 'Unsafe: a power failure can lose acknowledged writes';
 
 /** `text` has no full stop. */
 export function unsafeWords(unsafe: Unsafe): { text: string; next: string } {
   if (unsafe.id === 'no-barrier') {
     return {
-      text: `${RISK}, because the mount option ${unsafe.option} keeps syncs from flushing the disk’s cache`,
-      next: `Remove ${unsafe.option} from /etc/fstab or the mount options of the volume, and mount it again.`,
+      text: `${RISK}, because the mount option ${unsafe.option} prevents fsync from flushing the disk’s write cache`,
+      next: `Remove ${unsafe.option} from /etc/fstab or the volume’s mount options, then remount the volume.`,
     };
   }
-  const next = 'Turn syncs on in the filesystem and in the layers below it, such as sync=standard on ZFS.';
+  const next = 'Enable synchronous writes in the filesystem and every layer below it (on ZFS: sync=standard).';
   return { text: `${RISK}. ${flushesText(unsafe.flushes, unsafe.syncs)}`, next };
 }
 
 export function flushesText(flushes: number, syncs: number): string {
-  const counted = flushes === 0 ? 'no flush' : `only ${formatCount(flushes)} flushes`;
-  return `The disk has a volatile write cache, but the kernel counted ${counted} during ${formatCount(syncs)} syncs`;
+  const counted = flushes === 0 ? 'no flushes' : `only ${formatCount(flushes)} flushes`;
+  return `The disk has a volatile write cache, but the kernel counted ${counted} during ${formatCount(syncs)} fsyncs`;
 }
 
 type CheckFigures = Omit<DiskCheck, 'doubt' | 'remedy'>;
@@ -188,7 +201,7 @@ function isShareOfTime({ id, measured, slowShare }: CheckFigures): boolean {
 
 /** A stall can warn far below its limit, so its row says why. The figure of any other warning is beyond its target. */
 export function whyItWarns({ id, isWarning }: Pick<Check, 'id' | 'isWarning'>): string {
-  return id === 'stall' && isWarning ? '; it can delay a heartbeat' : '';
+  return id === 'stall' && isWarning ? '; can delay a heartbeat' : '';
 }
 
 export function checkRow(check: CheckFigures, name = NAMES[check.id].name): NonNullable<Reason['row']> {
@@ -199,7 +212,7 @@ export function checkRow(check: CheckFigures, name = NAMES[check.id].name): NonN
     (fromS === undefined ? '' : ` from ${formatSeconds(fromS)} to ${formatSeconds(toS)}`);
   if (isShareOfTime(check)) {
     const value = `${bound ? `${bound} ` : ''}${formatShare(slowShare!)} of the time`;
-    return { name: `Write wait over ${format(needed)}${where}`, value, limit: 'must be at most 1%' };
+    return { name: `Write latency over ${format(needed)}${where}`, value, limit: 'must be at most 1%' };
   }
   const figure = measured === undefined ? 'not measured' : besideLimit(measured, needed, format);
   return {
@@ -217,17 +230,17 @@ export function rowText({ name, value, limit }: NonNullable<Reason['row']>): str
 export function checkText(check: DiskCheck): string {
   if (check.id !== 'safety') return rowText(checkRow(check));
   if (check.unsafe) return unsafeWords(check.unsafe).text;
-  return check.verdict === 'pass' ? 'Nothing shows that syncs are ignored' : 'Synced data may not be durable';
+  return check.verdict === 'pass' ? 'No sign that fsync is ignored' : 'Synced data may not be durable';
 }
 
 function because(check: DiskCheck): string | undefined {
   const { doubt, outside, slowShare, bound, measured } = check;
   if (outside?.shortage) return shortageWords(outside.shortage).detail;
   if (outside?.members) return sharedDiskText(outside.members);
-  if (doubt === 'bucket' && isShareOfTime(check)) return 'a histogram does not show how long writes waited';
+  if (doubt === 'bucket' && isShareOfTime(check)) return 'etcd’s histogram does not show queueing time';
   // The p99 itself can be far from its limit.
   if (doubt === 'near-limit' && slowShare !== undefined && measured !== undefined)
-    return `${bound ? `${bound} ` : ''}${formatShare(slowShare)} of the samples are slow, too close to the 1% allowed`;
+    return `${bound ? `${bound} ` : ''}${formatShare(slowShare)} of samples exceeded the limit, too close to the allowed 1%`;
   return doubt && doubtText(doubt);
 }
 

@@ -7,19 +7,19 @@ import { worded, type Wording } from './wording.ts';
 
 const FIT: Wording<FitRuling, string> = {
   assumed: ({ measured, needed }) =>
-    `probably ${measured < needed ? 'fast enough' : 'too slow'}, but its fsync p99 of ${formatMs(measured)} is assumed`,
+    `probably ${measured < needed ? 'fast enough' : 'too slow'}, based on an assumed fsync p99 of ${formatMs(measured)}`,
   objection: ({ objection }) => objection.text,
   p99: ({ measured, needed, isProbed }) =>
-    `fsync p99 of ${formatMs(measured)} ${isProbed ? 'as probed' : '(fitted to published measurements)'}; etcd needs under ${formatMs(needed)}`,
-  stall: ({ measured }) => `it stands still for ${formatMs(measured)}, which costs etcd its leader`,
-  hiccups: ({ measured }) => `0.1% of the syncs take over ${formatMs(measured)}, and delay heartbeats`,
-  'below-minimum': ({ check }) => `its ${formatCheck(check.measured ?? 0, check.unit)} are below the minimum`,
-  'beyond-limits': () => 'it is enough for the computed load',
+    `fsync p99 is ${formatMs(measured)} ${isProbed ? 'as probed' : 'based on published measurements'} (limit ${formatMs(needed)})`,
+  stall: ({ measured }) => `the disk stalls for ${formatMs(measured)}, long enough to trigger a leader election`,
+  hiccups: ({ measured }) => `fsync p99.9 is ${formatMs(measured)}, long enough to delay heartbeats`,
+  'below-minimum': ({ check }) => `${formatCheck(check.measured ?? 0, check.unit)} is below the minimum`,
+  'beyond-limits': () => 'the disk is sufficient for the estimated workload',
   undecided: ({ check }) => checkText(check),
   'below-recommended': ({ measured, needed, unit }) =>
-    `it has ${formatCheck(measured, unit)}, and ${formatCheck(needed, unit)} are recommended`,
+    `${formatCheck(measured, unit)} is below the recommended ${formatCheck(needed, unit)}`,
   'unknown-savings': ({ measured, needed, unit }) =>
-    `its ${formatCheck(measured, unit)} are enough if it saves up unused ones for a burst, which is unknown; otherwise it needs ${formatCheck(needed, unit)}`,
+    `${formatCheck(measured, unit)} is sufficient only with a burst allowance, which is unknown for this disk (${formatCheck(needed, unit)} needed without one)`,
 };
 
 export function fitText(ruling: FitRuling): string {
@@ -27,5 +27,5 @@ export function fitText(ruling: FitRuling): string {
 }
 
 export function slowerDiskText({ model, measured, needed }: SlowerDisk): string {
-  return `The disk of this machine is slower than ${model}: the median fsync took at least ${formatMs(measured)} instead of ${formatMs(needed)}. Choose a faster disk with --data-root.`;
+  return `This host’s disk is too slow to simulate ${model}: median fsync latency was at least ${formatMs(measured)}, against ${formatMs(needed)} in the model. Choose a faster disk with --data-root.`;
 }

@@ -19,7 +19,7 @@ import { flushesText, unsafeWords } from './disk-checks.ts';
 import { worded, type Wording } from './wording.ts';
 
 export function untestedText(directory: string): string {
-  return `Commits and rare stalls were not tested. To test them: etcdmark probe ${directory}`;
+  return `Backend commits and rare stalls were not tested. To test them, run: etcdmark probe ${directory}`;
 }
 
 /** `steps` are what the command would have measured after a probe. */
@@ -35,73 +35,74 @@ export function nextAfterPass(
   const afterWarnings = checks.flatMap(({ next }) => next ?? []);
   if (unseen === 'commits') return [...afterWarnings, untestedText(shellWord(measured.document.path))].join(' ');
   if (afterWarnings.length > 0) return afterWarnings.join(' ');
-  return unseen && `To catch rarer stalls: ${measured.duration.flag} ${THOROUGH_S / 60}m`;
+  return unseen && `To catch rare stalls, probe for longer: ${measured.duration.flag} ${THOROUGH_S / 60}m`;
 }
 
 const CAUSES: Wording<DiskCause, string> = {
-  'slow-sync': ({ measured }) => `even a small sync alone takes ${formatMs(measured)}`,
-  'wakes-up': ({ measured }) => `the disk needs ${formatMs(measured)} to wake up after a pause`,
-  'low-throughput': ({ measured }) => `the disk writes only ${formatBytes(measured)}/s`,
+  'slow-sync': ({ measured }) => `even a small fsync takes ${formatMs(measured)} with no other load`,
+  'wakes-up': ({ measured }) => `the disk takes ${formatMs(measured)} to wake up from idle`,
+  'low-throughput': ({ measured }) => `write throughput is only ${formatBytes(measured)}/s`,
   'low-iops': ({ measured, commitMs }) =>
-    `commits write scattered pages, and at the ${formatCount(measured)} IOPS of this disk large ones take ${formatMs(commitMs)}`,
+    `the disk delivers only ${formatCount(measured)} random write IOPS, so large commits take ${formatMs(commitMs)}`,
   stalls: ({ count, measured, everyS }) =>
     `the disk stalled ${count} times for up to ${formatMs(measured)}, on average ${formatSeconds(everyS)} apart`,
 };
 
 const median = ({ medianUs }: Observations): string => formatMs(medianUs / 1000);
 const waited = ({ cpuWaitShare }: Observations): string =>
-  `The probe waited for a CPU ${formatShare(cpuWaitShare)} of the time`;
+  `The probe was waiting for CPU ${formatShare(cpuWaitShare)} of the time`;
 
 const WARNINGS: Readonly<Record<ProbeWarning['id'], (seen: Observations, warning: ProbeWarning) => string | string[]>> =
   {
-    memory: ({ facts }) => `${facts.class.name} keeps its data in memory and loses it at a restart.`,
-    overlay: () => 'The path is on the overlay filesystem of a container.',
+    memory: ({ facts }) => `${facts.class.name} stores data in memory, so the data is lost on reboot.`,
+    overlay: () => 'The directory is on a container’s overlay filesystem.',
     'network-filesystem': ({ facts }) =>
-      `On ${facts.mount!.filesystem}, the server decides whether a sync makes data durable. etcd advises against network filesystems.`,
+      `On ${facts.mount!.filesystem}, durability depends on the file server. etcd advises against network filesystems.`,
     loop: ({ facts }) =>
-      `This is a loop device on ${facts.class.note ?? 'a file'}, so the latency includes two filesystems.`,
+      `The volume is a loop device on ${facts.class.note ?? 'a file'}, so the latency includes two filesystems.`,
     'no-barrier': () => [],
-    'parity-raid': () => 'This RAID level reads and writes parity for every small sync.',
-    implausible: (seen) => `The median sync takes ${median(seen)}. No device is that fast, so syncs do not reach it.`,
+    'parity-raid': () => 'Parity RAID adds a read-modify-write cycle to every small fsync.',
+    implausible: (seen) =>
+      `Median fsync latency is ${median(seen)}. No device is that fast, so fsync is not reaching the disk.`,
     'too-fast': (seen) =>
-      `The median sync takes ${median(seen)}. ${seen.facts.class.name} is not that fast over a network, so a cache answers.`,
+      `Median fsync latency is ${median(seen)}. ${seen.facts.class.name} is network storage and cannot be that fast, so a cache is acknowledging writes.`,
     'fast-cache': (seen) =>
-      `The median sync takes ${median(seen)} on a disk with a write-back cache. Unless the disk has power-loss protection, a power failure can lose synced data.`,
+      `Median fsync latency is ${median(seen)} on a disk with a write-back cache. Unless the disk has power-loss protection, a power failure can lose synced data.`,
     rotational: (seen) =>
-      `The disk reports that it is rotational, but the median sync takes only ${median(seen)}. Either a cache answers, or the report is wrong, as on some virtual disks.`,
+      `The disk reports itself as rotational, but median fsync latency is only ${median(seen)}. Either a cache is acknowledging writes, or the flag is wrong, as on some virtual disks.`,
     'no-flush': ({ during, syncs }) => `${flushesText(during!.flushes!, syncs)}.`,
     'virtual-disk': ({ facts: { class: volume } }) =>
-      `This is a virtual disk${volume.note ? ` (${volume.note})` : ''}. A guest cannot see whether the host makes synced data durable.`,
-    'too-few-samples': ({ samples }) => `${samples} samples are too few for an upper bound of the p99.`,
+      `This is a virtual disk${volume.note ? ` (${volume.note})` : ''}. Durability depends on the hypervisor and cannot be verified from the guest.`,
+    'too-few-samples': ({ samples }) => `${samples} samples are too few to give the p99 an upper bound.`,
     'coarse-clock': ({ clockStepUs }) =>
-      `The clock has steps of ${formatMs(clockStepUs / 1000)}, which is too coarse for syncs this fast.`,
+      `The clock resolution (${formatMs(clockStepUs / 1000)}) is too low to time fsyncs this fast.`,
     truncated: () =>
-      'The program fallocate is missing, or the filesystem refuses it. The probe only set the size of its files, as etcd does on such a filesystem.',
+      'fallocate is not installed, or the filesystem does not support it. The probe used sparse files, as etcd does on such filesystems.',
     'not-linux': ({ platform }) =>
-      `This is not Linux: the figures hold only for an etcd on this system${platform === 'darwin' ? ', where both flush the whole drive (F_FULLFSYNC)' : ''}, and the probe sees neither the kind of disk nor a running etcd.`,
+      `This host does not run Linux. The results apply only to etcd on this operating system, and the probe cannot detect the disk type or a running etcd.${platform === 'darwin' ? ' On macOS, both etcd and the probe flush the whole drive (F_FULLFSYNC).' : ''}`,
     'busy-device': ({ before }) =>
       `Before the probe, the disk was already ${formatShare(before!.busyShare)} busy with ${formatNumber(before!.writesPerS)} writes/s. The result includes that load.`,
     unfinished: ({ unfinishedStep }) =>
-      `This was stored while the probe went on. It has only the syncs of this step: ${unfinishedStep}.`,
-    interrupted: () => 'The figures cover only the time before the interruption.',
+      `This result was saved while the probe was still running, and covers only this step: ${unfinishedStep}.`,
+    interrupted: () => 'The results cover only the time before the interruption.',
     'cpu-saturated': ({ cpuUse }) =>
-      `The host was saturated: other processes used ${formatNumber(cpuUse!.otherCpus)} of ${countOf(cpuUse!.allCpus, 'CPU')}. This can slow down syncs, so confirm a bad result on an idle host.`,
+      `The host’s CPUs were saturated: other processes used ${formatNumber(cpuUse!.otherCpus)} of ${countOf(cpuUse!.allCpus, 'CPU')}. CPU contention can inflate fsync latency, so confirm a bad result on an idle host.`,
     'cpu-wait': (seen) => `${waited(seen)}, so the disk is faster than measured.`,
-    'some-cpu-wait': (seen) => `${waited(seen)}, too little to explain the slow syncs.`,
-    'steal-time': ({ stolenShare }) =>
-      `The host took ${formatShare(stolenShare)} of this machine’s CPU time (steal time).`,
+    'some-cpu-wait': (seen) => `${waited(seen)}, which is too little to explain the high latency.`,
+    'steal-time': ({ stolenShare }) => `CPU steal time was ${formatShare(stolenShare)}.`,
     'cgroup-limit': ({ facts }) =>
       facts.limits.map(({ cgroup, writesPerS, writeBytesPerS }) => {
         const caps = [writesPerS && `${writesPerS} writes/s`, writeBytesPerS && `${formatBytes(writeBytesPerS)}/s`];
-        return `The cgroup ${cgroup} limits writes to ${caps.filter(Boolean).join(' and ')}. The result shows this limit, not the disk.`;
+        return `The cgroup ${cgroup} limits writes to ${caps.filter(Boolean).join(' and ')}. The results reflect this limit, not the disk.`;
       }),
     'live-etcd': ({ live }) => `A running etcd uses the same device (${live!.evidence}). The result includes its load.`,
     'live-etcd-stalled': (_, { measured = 0 }) =>
-      `Since its start, the running etcd has had a sync or commit of over ${formatMs(measured)}, which can cost a leader.`,
-    swap: ({ facts }) => `Swap is on (${formatBytes(facts.host.swapBytes)}). A swapped-out member misses heartbeats.`,
+      `Since it started, the running etcd has recorded an fsync or commit of over ${formatMs(measured)}, long enough to trigger a leader election.`,
+    swap: ({ facts }) =>
+      `Swap is enabled (${formatBytes(facts.host.swapBytes)}). A swapped-out member misses heartbeats.`,
     'huge-pages': () => 'Transparent huge pages are set to always, which can stall a member.',
-    'cpu-governor': ({ facts }) => `The CPU governor is ${facts.host.cpuGovernor}, which delays answers.`,
-    'live-etcd-differs': () => 'The running etcd has had too many slow syncs since its start.',
+    'cpu-governor': ({ facts }) => `The CPU governor is ${facts.host.cpuGovernor}, which adds latency.`,
+    'live-etcd-differs': () => 'The running etcd has recorded too many slow fsyncs or commits since it started.',
   };
 
 const AFTER_WARNING: Partial<Record<ProbeWarning['id'], string>> = {

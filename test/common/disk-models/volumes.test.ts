@@ -98,7 +98,7 @@ describe.each(Object.keys(ACCEPTS) as (keyof typeof ACCEPTS)[])('a volume of %s'
       try {
         findDiskModel(name);
       } catch (error) {
-        name = /: write (\S+)$/.exec((error as Error).message)![1]!;
+        name = /: use (\S+)$/.exec((error as Error).message)![1]!;
       }
       expect(() => findDiskModel(name)).not.toThrow();
       expect(smallestVolume(type, productOf(name).given)).toMatchObject(productOf(name).given);
@@ -126,18 +126,18 @@ describe('the name of a volume', () => {
   });
 
   it.each([
-    ['gp3:30GiB:16100iops', 'at most 500 IOPS per GiB: write gp3:33GiB:16100iops'],
-    ['io2:20GiB:100000iops', 'at most 1,000 IOPS per GiB: write io2:100GiB:100000iops'],
-    ['io1:20GiB:200000iops', '100 to 64,000 IOPS: write io1:1280GiB:64000iops'],
-    ['gp3:10iops', '3,000 to 80,000 IOPS: write gp3:3000iops'],
-    ['gp3:3000iops:1000MiB/s', 'at most 0.25 MiB/s per IOPS: write gp3:4000iops:1000MiB/s'],
-    ['gp3:100MiB/s', '125 to 2,000 MiB/s: write gp3:125MiB/s'],
-    ['azure-premium-v2:1200MiB/s', '125 to 1,200 MB/s: write azure-premium-v2:1200MB/s'],
-    ['io2:1GiB', '4 to 65,536 GiB: write io2:4GiB'],
-    ['io2:1024MiB/s', 'throughput from its IOPS: write io2:4000iops'],
-    ['pd-ssd:5GiB', '10 to 65,536 GiB: write pd-ssd:10GiB'],
-    ['pd-ssd:30GiB:9000iops', 'from its size: write pd-ssd:100GiB'],
-    ['gp2:33iops', 'write gp2:100GiB'],
+    ['gp3:30GiB:16100iops', 'at most 500 IOPS per GiB: use gp3:33GiB:16100iops'],
+    ['io2:20GiB:100000iops', 'at most 1,000 IOPS per GiB: use io2:100GiB:100000iops'],
+    ['io1:20GiB:200000iops', '100 to 64,000 IOPS: use io1:1280GiB:64000iops'],
+    ['gp3:10iops', '3,000 to 80,000 IOPS: use gp3:3000iops'],
+    ['gp3:3000iops:1000MiB/s', 'at most 0.25 MiB/s per IOPS: use gp3:4000iops:1000MiB/s'],
+    ['gp3:100MiB/s', '125 to 2,000 MiB/s: use gp3:125MiB/s'],
+    ['azure-premium-v2:1200MiB/s', '125 to 1,200 MB/s: use azure-premium-v2:1200MB/s'],
+    ['io2:1GiB', '4 to 65,536 GiB: use io2:4GiB'],
+    ['io2:1024MiB/s', 'throughput from its IOPS: use io2:4000iops'],
+    ['pd-ssd:5GiB', '10 to 65,536 GiB: use pd-ssd:10GiB'],
+    ['pd-ssd:30GiB:9000iops', 'from its size: use pd-ssd:100GiB'],
+    ['gp2:33iops', 'use gp2:100GiB'],
   ])('%s cannot be created', (text, message) => {
     expect(() => findDiskModel(text)).toThrow(UsageError);
     expect(() => findDiskModel(text)).toThrow(message);

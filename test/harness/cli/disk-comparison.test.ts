@@ -36,9 +36,9 @@ it.each([
     'text',
   );
   expect(text).toMatch(new RegExp(`^  ${model} +${verdict} `, 'm'));
-  const [sign, outcome] = verdict === 'fail' ? ['✗', 'passed on 0 of 1'] : ['?', 'could not be judged on any'];
+  const [sign, outcome] = verdict === 'fail' ? ['✗', 'passed on 0 of 1'] : ['?', 'was inconclusive on every'];
   expect(text.startsWith(`${sign} The load ${outcome} disk.\n\n  ${sign} ${model}: `)).toBe(true);
-  expect(text.includes('The disk of this machine is slower')).toBe(verdict === 'inconclusive');
+  expect(text.includes('This host’s disk is too slow')).toBe(verdict === 'inconclusive');
 });
 
 it('run with two disk models gives one table and stores both runs', async () => {
@@ -49,7 +49,7 @@ it('run with two disk models gives one table and stores both runs', async () => 
     expect([0, 3, 99], stderr).toContain(exitCode);
     expect(stdout).toMatch(/^ {2}gp3 .*\n {2}nvme-plp /m);
     expect(readdirSync(output)).toHaveLength(2);
-    expect(readFileSync(/^All disks: (.*)/m.exec(stdout)![1]!, 'utf8')).toMatch(/gp3.*nvme-plp/s);
+    expect(readFileSync(/^Disk comparison: (.*)/m.exec(stdout)![1]!, 'utf8')).toMatch(/gp3.*nvme-plp/s);
   } finally {
     rmSync(output, { recursive: true });
   }

@@ -88,9 +88,9 @@ describe.each([['--nodes=40'], ['--nodes=300', '--database-size=4GB']])('the clu
 
 describe.each(['probe', 'assess'])('%s', (command) => {
   it.each([
-    [[], 'is too slow for etcd (under the default load of 200 parallel CI jobs)'],
-    [['--nodes=40'], 'is too slow for etcd (40 nodes)'],
-    [['--profile=event-flood'], 'is too slow for etcd ✗'],
+    [[], 'disk requirements: fsync latency is too high (default workload: 200 parallel CI jobs)'],
+    [['--nodes=40'], 'disk requirements: fsync latency is too high (40 nodes)'],
+    [['--profile=event-flood'], 'disk requirements: fsync latency is too high ✗'],
   ])('with %j says under which load a disk fails', async (flags, words) => {
     useDisk({ wal: () => 15 });
     expect(await said(command, ...flags)).toEqual({ exitCode: 99, text: expect.stringContaining(words) as string });
@@ -100,8 +100,10 @@ describe.each(['probe', 'assess'])('%s', (command) => {
     useDisk({ commit: () => 40 });
     const [usual, strict] = [await said(command), await said(command, '--strict-commits')];
     expect([usual.exitCode, strict.exitCode]).toEqual([0, 99]);
-    expect(usual.text).toMatch(/good for etcd .*! Backend commit p99 40 ms target 25 ms.* For faster commits, raise/);
-    expect(strict.text).toMatch(/commits too slowly .* ✗ Backend commit p99 40 ms limit 25 ms/);
+    expect(usual.text).toMatch(
+      /meets etcd’s disk requirements .*! Backend commit p99 40 ms target 25 ms.* For faster commits, increase/,
+    );
+    expect(strict.text).toMatch(/commit latency is too high .* ✗ Backend commit p99 40 ms limit 25 ms/);
   });
 });
 
@@ -127,7 +129,9 @@ describe('the members of an assessment', () => {
     useDisk({ wal: () => (++syncs % 105 === 0 ? 12 : 1) });
     const { exitCode, text } = await said('assess', '--probe-duration=60s');
     expect(exitCode).toBe(0);
-    expect(text).toMatch(/^✓ \S+ is good for etcd .* The probe was inconclusive, but the members met every limit/);
+    expect(text).toMatch(
+      /^✓ \S+ meets etcd’s disk requirements .* The probe was inconclusive, but the members met every limit/,
+    );
     const [folder] = readdirSync('reports/runs');
     for (const one of [text, readFileSync(`reports/runs/${folder}/summary.md`, 'utf8')]) {
       expect(one).not.toMatch(/for longer|probe is inconclusive/);
@@ -162,7 +166,7 @@ describe('an assessment that ends early', () => {
     useMember(HEALTHY_MEMBER, LOADS[2]);
     const { exitCode, stdout, stderr } = await runCli(['assess']);
     expect([exitCode, stderr]).toEqual([1, expect.stringContaining('a member did not start')]);
-    expect(stdout).toMatch(/^\? Inconclusive: not all loads were measured[^]*ended before ci-200-jobs/);
+    expect(stdout).toMatch(/^\? Inconclusive: not all loads were measured[^]*ended before running ci-200-jobs/);
     const folder = `reports/runs/${readdirSync('reports/runs')[0]}`;
     const runs = LOADS.slice(0, 2).map((name) => ({ profile: { name } }));
     expect(await readResult(folder)).toMatchObject({ verdict: 'inconclusive', runs });
@@ -178,12 +182,14 @@ describe('a probe on a busy CPU', () => {
   });
 
   it('has waited for at most all of the time', async () => {
-    expect((await said('probe', '--duration=1s')).text).toContain('waited for a CPU 100% of the time');
+    expect((await said('probe', '--duration=1s')).text).toContain('was waiting for CPU 100% of the time');
   });
 
   it('saves a model for which a plan has the same doubt', async () => {
-    expect((await said('probe', '--save-model=mine.json')).text).toMatch(/^\? [^✗]*the CPU was busy[^✗]*$/);
+    expect((await said('probe', '--save-model=mine.json')).text).toMatch(
+      /^\? [^✗]*the probe was waiting for CPU[^✗]*$/,
+    );
     const { text } = await said('plan', '--nodes=40', '--disk=mine.json');
-    expect(text).toMatch(/^\? [^✗]*its probe was inconclusive, because the CPU was busy[^✗]*$/);
+    expect(text).toMatch(/^\? [^✗]*inconclusive when probed, because the probe was waiting for CPU[^✗]*$/);
   });
 });

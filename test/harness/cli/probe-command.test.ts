@@ -27,8 +27,8 @@ describe('probe', () => {
     const files = ['--report', join(folder, 'p.html'), '--save-model', join(folder, 'm.json'), '--history', folder];
     const { exitCode, stdout, stderr } = await runCli(['probe', volume, '--details', ...QUICK, ...files]);
     expect([0, 3, 99], stderr).toContain(exitCode);
-    expect(stdout).toContain('member: uses the disk as one member does');
-    expect(stdout).toMatch(/fdatasync +[\d,]+/);
+    expect(stdout).toContain('The member recipe reproduces the I/O of one etcd member');
+    expect(stdout).toMatch(/WAL fsync +[\d,]+/);
     expect(readFileSync(join(folder, 'p.html'), 'utf8')).toMatch(/^<!doctype html>/i);
     expect(JSON.parse(readFileSync(join(folder, 'm.json'), 'utf8'))).toMatchObject({ kind: 'disk-model' });
     expect(readdirSync(volume)).toEqual([]);
@@ -94,8 +94,8 @@ describe('probe', () => {
     mkdirSync(history);
     writeFileSync(join(history, 'probe-damaged.json'), '{"kind":"probe"');
     const first = await runCli(argv);
-    expect(first.stdout).toContain(`History of ${path} (1)`);
-    expect(first.stderr).toMatch(/left out of the history: \S+probe-damaged\.json is truncated/);
+    expect(first.stdout).toContain(`History of ${path} (1 probe)`);
+    expect(first.stderr).toMatch(/skipped a history file: \S+probe-damaged\.json is truncated/);
     expect(readdirSync(history)).toHaveLength(2);
     expect(JSON.parse(readFileSync(model, 'utf8'))).toMatchObject({ kind: 'disk-model' });
     const facts = join(folder, 'facts.json');

@@ -99,6 +99,6 @@ it.each([at('fio-hard-disk.txt'), join(import.meta.dirname, '../../golden/fio/fi
   async (file) => {
     const { exitCode, stdout } = await runCli(['probe', '--from-fio', file]);
     expect(exitCode).toBe(0);
-    expect(stdout.replace(/\s+/g, ' ')).toMatch(/passes fio’s test.*Commits.*etcdmark probe /);
+    expect(stdout.replace(/\s+/g, ' ')).toMatch(/passes the fio test.*Backend commits.*etcdmark probe /);
   },
 );

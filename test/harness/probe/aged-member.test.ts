@@ -54,7 +54,7 @@ describe('a compaction', () => {
       -1,
     );
     expect(await render(result, 'text')).toMatch(
-      /Compaction .*Writes .* IOPS.*Wear .* TB written a year; 600 TB last/s,
+      /Write performance .* IOPS.*Compaction time .*Drive wear .* TB written per year; a 600 TB\s+endurance\s+rating\s+lasts/s,
     );
   });
 
@@ -108,7 +108,7 @@ describe('hiccups of 100 to 400 ms', () => {
     const result = await probe(disk, {}, { onProgress: ({ notice }) => notice && notices.push(notice) });
     expect(result).toMatchObject({ verdict: 'inconclusive', durationS: about(300), isProlonged: true });
     expect(notices).toEqual([expect.stringContaining('goes on')]);
-    expect(result.next).toMatch(/^It has no reserve for this load\. Find what else uses the disk/);
+    expect(result.next).toMatch(/^The disk has no headroom for this workload\. Look for other I\/O on this disk/);
     expect(await probe(disk, { durationS: 60 })).toMatchObject({ verdict: 'inconclusive', durationS: about(60) });
   });
 });

@@ -30,7 +30,7 @@ const environment = () => ({ clock: realClock(), random: seededRandom(1), tree: 
 
 describe('a load that fails during the probe', () => {
   it.each<[string, DiskOperation, RegExp]>([
-    ['ENOSPC', 'write', /the volume became full during the probe \(ENOSPC in write\): free \d+ MiB/],
+    ['ENOSPC', 'write', /the volume filled up during the probe \(ENOSPC in write\): free \d+ MiB/],
     ['EDQUOT', 'write', /exceeded the disk quota \(EDQUOT in write\): raise this user’s quota by \d+ MiB/],
     ['EDQUOT', 'preallocate', /exceeded the disk quota \(EDQUOT in preallocate\)/],
     ['EROFS', 'datasync', /became read-only .*dmesg/],
@@ -156,7 +156,9 @@ describe('the command', () => {
     rmSync(path, { recursive: true });
     const { code, stderr } = await ended;
     expect(code).toBe(1);
-    expect(stderr.trim()).toMatch(/^etcdmark: \S+: the directory was removed during the probe: use one that stays$/);
+    expect(stderr.trim()).toMatch(
+      /^etcdmark: \S+: the directory was removed during the probe: use a directory that no other process deletes$/,
+    );
   });
 });
 
@@ -186,7 +188,7 @@ describe.skipIf(refusal !== undefined)(`a small real filesystem${refusal === und
     }
     const { code, stderr } = await ended;
     expect(code).toBe(1);
-    expect(stderr.trim()).toMatch(/^etcdmark: \S+: the volume became full during the probe \(ENOSPC in .*$/);
+    expect(stderr.trim()).toMatch(/^etcdmark: \S+: the volume filled up during the probe \(ENOSPC in .*$/);
     expect(readdirSync(mounted)).toEqual(['other']);
   });
 
@@ -205,7 +207,7 @@ describe.skipIf(refusal !== undefined)(`a small real filesystem${refusal === und
     expect(stderr.trim()).toMatch(
       /^etcdmark: \S+: the (filesystem became read-only|device failed) during the probe .*$/,
     );
-    expect(stderr).toContain('the next probe of this path will');
+    expect(stderr).toContain('the next probe of this path will clean up');
     execFileSync('umount', [mounted]);
     mount('-o', 'loop', image);
     expect(readdirSync(mounted).some((name) => name.startsWith('.etcdmark-probe-'))).toBe(true);

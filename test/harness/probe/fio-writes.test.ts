@@ -22,7 +22,7 @@ const outcome = (text: string): string[] => {
 };
 
 it.each([
-  ['direct.txt', 99, /writes waited.* 15.3 ms.* 611 µs/],
+  ['direct.txt', 99, /writes blocked.* 15.3 ms.* 611 µs/],
   ['twice-the-limit.txt', 99, /20.1 ms/],
   ['shortened.txt', 3, /6.26 ms/],
 ])('judges %s', async (name, code, words) => {

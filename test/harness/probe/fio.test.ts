@@ -62,10 +62,10 @@ describe('results of fio', () => {
   });
 
   it.each([
-    ['no json at all', /not the JSON output of fio/],
+    ['no json at all', /is not fio output/],
     ['{"a": 1}', /no 'fio version'/],
-    [fio(0, FAST), /has no syncs: run fio with --fdatasync=1/],
-    [fio(10, { '50.000000': 1 }), /percentile 99 /],
+    [fio(0, FAST), /has no fsync latencies: run fio with --fdatasync=1/],
+    [fio(10, { '50.000000': 1 }), /has no fsync p99:/],
   ])('that are invalid are refused', (text, message) => {
     expect(() => parseFio(text, 'x.json')).toThrow(message);
   });
@@ -80,13 +80,17 @@ describe('fio beside a probe', () => {
 
   it('differs by chance if sometimes one and sometimes the other is slower', () => {
     const fio = compared(busyDisk, (i) => (i % 2 === 0 ? 0.5 : 1.9));
-    expect(fioText(buildProbe({ changes: { recipe: 'fio-2300', fio } }))).toContain('The difference may be chance.');
+    expect(fioText(buildProbe({ changes: { recipe: 'fio-2300', fio } }))).toContain(
+      'The difference is not statistically significant.',
+    );
   });
 
   it('differs by more than chance if one is always slower, however much the disk varies', () => {
     const fio = compared(busyDisk, (i) => 1.5 + i / 100);
     expect(fio.p99Ratio!.ratio).toBeCloseTo(1.5, 1);
-    expect(fioText(buildProbe({ changes: { recipe: 'fio-2300', fio } }))).toContain('This is more than chance.');
+    expect(fioText(buildProbe({ changes: { recipe: 'fio-2300', fio } }))).toContain(
+      'The difference is statistically significant.',
+    );
   });
 });
 

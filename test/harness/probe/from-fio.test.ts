@@ -19,17 +19,17 @@ const verdicts = (text: string): string[] => judged(text).map(({ verdict }) => v
 
 it.each([
   ['two-jobs.json', 99, /✓ \S+ job 1 \(ssd\).* 2.87 ms.*✗ \S+ job 2 \(hdd\).* 205 ms/],
-  ['wal-and-bulk.txt', 0, /job 1 \(wal\) passes fio’s test.* 1.43 ms.*Job 'bulk' is not judged/],
-  ['in-memory.json', 3, /no disk syncs so fast/],
+  ['wal-and-bulk.txt', 0, /job 1 \(wal\) passes the fio test.* 1.43 ms.*Job 'bulk' was skipped/],
+  ['in-memory.json', 3, /too low for a real disk/],
   ['job-failed.json', 3, /error 28 \(no space left\)/],
   ['near-limit.json', 3, /too close to .* 9.2 ms/],
-  ['3.7.json', 0, /passes fio’s test.* 5.41 ms/],
+  ['3.7.json', 0, /passes the fio test.* 5.41 ms/],
   ['etcd-perf.txt', 0, /5.41 ms.*fio ran for 22 s/],
-  ['etcd-perf-verdict.txt', 99, /too slow.* 48.5 ms/],
-  ['with-a-sentence.txt', 0, /passes fio’s test.* 1.09 ms/],
-  ['quoted-again.txt', 0, /passes fio’s test.* 1.09 ms/],
+  ['etcd-perf-verdict.txt', 99, /fsync latency is too high.* 48.5 ms/],
+  ['with-a-sentence.txt', 0, /passes the fio test.* 1.09 ms/],
+  ['quoted-again.txt', 0, /passes the fio test.* 1.09 ms/],
   ['text-msec.txt', 99, /p99 43 ms.*2.05 s/],
-  ['text-block-only.txt', 3, /number of samples is unknown.*2.38 ms limit 10 ms/],
+  ['text-block-only.txt', 3, /sample count is unknown.*2.38 ms limit 10 ms/],
 ])('judges %s', async (name, code, words) => {
   const { exitCode, stdout } = await runCli(['probe', '--from-fio', pathOf(name)]);
   expect(stdout.replace(/\s+/g, ' ')).toMatch(words);
@@ -86,8 +86,8 @@ it('gives no verdict on a throughput test, and names a job that would', () => {
 });
 
 it.each([
-  ['large writes', '21.0MiB/', '9.8GiB/', 'per sync'],
-  ['rare syncs', 'short=10029', 'short=100', 'per sync'],
+  ['large writes', '21.0MiB/', '9.8GiB/', 'per fsync'],
+  ['rare syncs', 'short=10029', 'short=100', 'per fsync'],
   ['random writes', 'rw=write', 'rw=randwrite', 'rw=randwrite'],
   ['a deep queue', /IO depths +: 1=[\d.]+%/, 'IO depths    : 1=0.1%', 'I/O depth'],
   ['many writers', 'jobs=1)', 'jobs=8)', '8 parallel writers'],
@@ -114,7 +114,7 @@ it('does not let one file stand for another that has no job like the WAL', () =>
 it('reads standard input', async () => {
   const argv = [fileURLToPath(compiledEntry('main.js')), 'probe', '--from-fio', '-'];
   const { stdout } = await execa(process.execPath, argv, { input: read('3.7.json') });
-  expect(stdout).toContain('standard input passes fio’s test');
+  expect(stdout).toContain('standard input passes the fio test');
 });
 
 it('reads the same from the text and the JSON of one job', () => {
@@ -145,7 +145,7 @@ it('does not pass if another job failed before its first sync', () => {
 
 it('refuses text that ends before the results of a job', () => {
   const cut = `hdd: (g=1): rw=write\n${read('text-msec.txt').split('Run status')[0]}`;
-  expect(() => judged(cut)).toThrow('out.txt is cut off');
+  expect(() => judged(cut)).toThrow('out.txt is truncated');
 });
 
 it('never passes a damaged result of a bad run, and names the file if it refuses', () => {

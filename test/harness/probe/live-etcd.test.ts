@@ -4,13 +4,13 @@ import { liveEtcdTexts } from '../../../src/harness/results/run/describe.ts';
 
 describe('the text about a running etcd', () => {
   it.each([
-    [1, 'it has made only 1 sync since its start'],
-    [99, 'it has made only 99 syncs since its start'],
-    [100, 'its own fsync p99 since its start is 4 ms (100 samples)'],
+    [1, 'etcd has made only 1 fsync since it started'],
+    [99, 'etcd has made only 99 fsyncs since it started'],
+    [100, "etcd's own WAL fsync p99 since it started is 4 ms (100 samples)"],
   ])('after %d syncs', (count, text) => {
     const walFsyncMs = latencyOf(Array.from({ length: count }, () => 4));
     expect(liveEtcdTexts({ liveEtcd: { pid: 9, evidence: 'etcd runs', walFsyncMs } })).toEqual([
-      'an etcd runs here (pid 9)',
+      'an etcd process is running here (pid 9)',
       text,
     ]);
   });

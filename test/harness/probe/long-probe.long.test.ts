@@ -44,7 +44,7 @@ it('stores a probe every minute, never as a pass, and replaces it with the whole
   );
   expect([...partials, whole].map(({ verdict }) => verdict)).toEqual(['inconclusive', 'inconclusive', 'pass']);
   await partialProbeWriter(path, () => {})(partials[1]!);
-  expect(await render(await readResult(path), 'markdown')).toContain('stored while the probe went on');
+  expect(await render(await readResult(path), 'markdown')).toContain('saved while the probe was still running');
   expect(await historyWith(path, [whole], () => {})).toHaveLength(1);
   await addToHistory(path, [whole]);
   expect(readdirSync(path)).toHaveLength(1);
@@ -58,5 +58,5 @@ it.each(['backend', 'ladder', 'together'])('can show an unfinished probe of the 
     () => 50,
     (soFar) => (stored ??= soFar),
   );
-  expect(await render(stored!, 'markdown')).toContain('stored while the probe went on');
+  expect(await render(stored!, 'markdown')).toContain('saved while the probe was still running');
 });

@@ -136,7 +136,7 @@ describe('a measurement', () => {
     const clock = new ManualClock();
     const silent: LoadRunner = { start: () => ({ stop: () => {}, ended: new Promise(() => {}) }) };
     const running = measure(options, { runner: silent, clock, signal: undefined, onSecond: () => {} });
-    const refused = expect(running).rejects.toThrow(/the volume hangs: .* for 60 s/);
+    const refused = expect(running).rejects.toThrow(/the volume is not responding: .* for 60 s/);
     for (let second = 0; second < 61; second++) clock.advance(1000);
     await refused;
   });

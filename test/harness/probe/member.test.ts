@@ -54,7 +54,7 @@ describe('the default probe', () => {
     const result = await probe(disk(stalling(100, 40)));
     expect(faultOf(result)).toBeUndefined();
     expect(probeHeadline(result)).toMatch(
-      /^Yes\..* Longest stall: 10\d ms.* Watched for 60 s under the load of ci-200-jobs .*unseen/,
+      /^99% .* Longest stall: 10\d ms.* Tested for 60 s with ci-200-jobs .*longer to appear/,
     );
   });
 
@@ -63,26 +63,26 @@ describe('the default probe', () => {
       disk(() => 2),
       { durationS: 5, profile: loadProfile('steady-state') },
     );
-    expect(probeHeadline(result)).toMatch(/^Yes\..* Watched for 5 s under the load of steady-state/);
+    expect(probeHeadline(result)).toMatch(/^99% .* Tested for 5 s with steady-state .*longer to appear/);
   });
 
   it('says No early to a slow disk', async () => {
     const result = await probe(disk(() => 25));
-    expect(result).toMatchObject({ verdict: 'fail', cause: 'even a small sync alone takes 25 ms' });
+    expect(result).toMatchObject({ verdict: 'fail', cause: 'even a small fsync takes 25 ms with no other load' });
     expect(result.durationS).toBeLessThan(31);
   });
 
   it.each([
-    ['one stall', disk(stalling(1200, 45)), /^No\. Longest stall: 1\.2 s/],
-    ['a stall that outlasts the probe', disk(stalling(2500, 62)), /^No\. Longest stall: 2\.5 s/],
-    ['many short stalls', disk(stalling(600, 12)), /^No\. Write wait p99: 488 ms .* stalled 5 times/],
+    ['one stall', disk(stalling(1200, 45)), /^Longest stall: 1\.2 s/],
+    ['a stall that outlasts the probe', disk(stalling(2500, 62)), /^Longest stall: 2\.5 s/],
+    ['many short stalls', disk(stalling(600, 12)), /^Write latency p99 \(with queueing\): 488 ms .* stalled 5 times/],
     [
       'slow commits',
       disk(
         () => 4,
         () => 110,
       ),
-      /^No\. Backend commit p99: 110 ms/,
+      /^Backend commit p99: 110 ms/,
     ],
   ])('fails %s, although the p99 is healthy', async (_, runner, headline) => {
     const result = await probe(runner);
@@ -111,9 +111,9 @@ describe('the default probe', () => {
   });
 
   it.each([
-    [10, 'fail', 'Use a disk with faster syncs'],
-    [300, 'fail', 'Use a disk with faster syncs'],
-    [3000, 'inconclusive', 'Test it on a machine with dedicated CPUs.'],
+    [10, 'fail', 'Use a disk with lower fsync latency'],
+    [300, 'fail', 'Use a disk with lower fsync latency'],
+    [3000, 'inconclusive', 'Repeat the test on a host with dedicated CPUs.'],
   ])('judges slow syncs while the host steals %d ticks: %s, and advises: %s', async (ticks, expected, advice) => {
     let stolen = 0;
     const text = (file: string) =>
@@ -126,7 +126,7 @@ describe('the default probe', () => {
     const { verdict, notes, next } = probeSummary(result);
     expect(verdict).toBe(expected);
     expect(next.at(-1)).toContain(advice);
-    expect(notes.some((note) => note.text.includes('(steal time)'))).toBe(ticks > 10);
+    expect(notes.some((note) => note.text.includes('CPU steal time was'))).toBe(ticks > 10);
   });
 
   it('ends with the error of the commits, and leaves no files', async () => {
@@ -146,13 +146,13 @@ describe('the default probe', () => {
     const runner = simulatedRunner(() => 1);
     const result = await probe(runner, {}, { liveEtcd: { evidence: 'an etcd runs here' } });
     expect(runner.specs).toHaveLength(1);
-    expect(probeHeadline(result)).toMatch(/^Yes\..* 60 s at 30 writes\/s without database commits/);
+    expect(probeHeadline(result)).toMatch(/^99% .* 60 s at 30 writes\/s without backend commits.*longer to appear/);
   });
 });
 
 it('a fio recipe keeps the verdict of fio, and names the stall', async () => {
   const line = probeVerdictLine(await probe(disk(stalling(2500, 15)), { recipe: 'fio-8000' }));
-  expect(line).toMatch(/^PASS.* Longest stall: 2\.5 s .* The fio test does not count that/);
+  expect(line).toMatch(/^PASS.* Longest stall: 2\.5 s .* The fio recipes report stalls but do not fail on them/);
 });
 
 it('a watched disk counts its stalls by the same rule', () => {

@@ -50,7 +50,7 @@ describe('round trips to a peer', () => {
     server.close();
     await once(server, 'close');
     await expect(probePeer({ address, ...quick }, realClock())).rejects.toThrow(
-      `cannot connect to peer ${address}: the connection is refused`,
+      `cannot connect to peer ${address}: connection refused`,
     );
   });
 

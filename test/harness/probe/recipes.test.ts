@@ -9,7 +9,7 @@ describe('recipes', () => {
   it('have different names, a description, and need free space', () => {
     expect(new Set(RECIPES.map(({ name }) => name)).size).toBe(RECIPES.length);
     for (const { name, neededBytes, durationS } of RECIPES) {
-      expect(recipeText({ recipe: name }), name).toContain(`Recipe ${name}: `);
+      expect(recipeText({ recipe: name }), name).toContain(`The ${name} recipe `);
       expect(neededBytes, name).toBeGreaterThan(0);
       expect(durationS, name).toBeGreaterThan(0);
     }

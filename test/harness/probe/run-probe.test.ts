@@ -71,7 +71,7 @@ describe('a probe', () => {
   it('has a summary of one line', async () => {
     const line = probeVerdictLine(await probe({ recipe: 'fio-8000' }));
     expect(line).toMatch(
-      /^PASS {2}\S+: It passes fio’s test\. 99% of synced writes take under 1 ms; etcd allows 10 ms\. Watched for 60 s, [^.]+\. WAL fsync p99 1 ms \(95% confidence interval 1 ms to 1 ms, [\d,]+ samples\)/,
+      /^PASS {2}\S+: Passed the fio test\. 99% of WAL fsyncs took less than 1 ms \(limit 10 ms\)\. Tested for 60 s\. [^.]+\. WAL fsync p99 1 ms \(95% confidence interval 1 ms to 1 ms, [\d,]+ samples\)/,
     );
     expect(line).toContain('recipe fio-8000');
     expect(line).not.toContain('\n');
@@ -83,12 +83,12 @@ describe('a probe', () => {
     const runner = simulatedRunner(() => (++steps === 2500 && controller.abort(), 1));
     const result = await probe({}, { runner, signal: controller.signal });
     expect(result).toMatchObject({ partial: true, verdict: 'inconclusive' });
-    expect(probeVerdictLine(result)).toContain('cut short');
+    expect(probeVerdictLine(result)).toContain('; interrupted');
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it('does not ask for more time after an abort before the first sync', async () => {
-    await expect(probe({}, { signal: AbortSignal.abort() })).rejects.toThrow('interrupted before the first sync');
+  it('does not ask for more time after an abort before the first fsync', async () => {
+    await expect(probe({}, { signal: AbortSignal.abort() })).rejects.toThrow('interrupted before the first fsync');
   });
 
   it('says that its directory was removed if that happens just before it writes', async () => {
@@ -169,7 +169,7 @@ describe('the highest rate within the budget', () => {
     expect(result.ladder).toHaveLength(1);
     expect(result.maxRateWithinBudgetPerS).toBeGreaterThan(4000);
     expect(probeHeadline(result)).toMatch(
-      /^At least up to 4,\d+\/s, synced writes stay within the 10 ms budget\. Watched for 10 s, [^.]+\.$/,
+      /^The disk sustains at least 4,\d+ fsyncs\/s within the 10 ms limit\. Tested for 10 s\. [^.]+\.$/,
     );
   });
 
@@ -181,14 +181,14 @@ describe('the highest rate within the budget', () => {
     const undecided = result.ladder!.filter(({ verdict }) => verdict === 'inconclusive');
     expect(undecided.length).toBeGreaterThan(0);
     for (const { ratePerS } of undecided) expect(result.maxRateWithinBudgetPerS).not.toBe(ratePerS);
-    expect(probeHeadline(result)).not.toMatch(/^(At least u|U)p to/);
+    expect(probeHeadline(result)).not.toMatch(/^The disk sustains/);
   });
 
   it('is unknown after too few samples, and the probe says how long all steps must take', async () => {
     const result = await probe({ recipe: 'ladder', durationS: 2 }, { runner: simulatedRunner(() => 1) });
     expect(result).toMatchObject({ verdict: 'inconclusive', maxRateWithinBudgetPerS: null });
     expect(probeHeadline(result)).toBe(
-      'It is inconclusive how many synced writes per second stay within the 10 ms budget. At 50/s, 99% of them took under 1.01 ms.',
+      'The maximum fsync rate within the 10 ms limit could not be determined. At 50/s, the p99 was 1.01 ms.',
     );
     // Without a slow sync, 299 samples show with 95 % confidence that at most 1 % are slow. There are eight steps.
     expect(result.secondsToDecide).toBeGreaterThanOrEqual((8 * 299) / 50);
@@ -197,7 +197,7 @@ describe('the highest rate within the budget', () => {
   it('is 0 for a disk that is too slow for any', async () => {
     const result = await probe({ recipe: 'ladder' }, { runner: simulatedRunner(() => 25) });
     expect(result).toMatchObject({ verdict: 'fail', maxRateWithinBudgetPerS: 0 });
-    expect(probeHeadline(result)).toBe('Synced writes exceed the 10 ms budget even at 50/s.');
+    expect(probeHeadline(result)).toBe('Write latency p99 exceeds the 10 ms limit even at 50/s.');
   });
 });
 
@@ -288,7 +288,7 @@ describe('a directory that does not exist yet', () => {
 describe('a probe refuses', () => {
   it.each([
     ['file', /is not a directory/],
-    ['file/below', /is below a file/],
+    ['file/below', /has a file as a parent/],
   ])('a path that is %s', async (name, message) => {
     writeFileSync(join(directory, 'file'), '');
     await expect(probe({ path: join(directory, name) })).rejects.toMatchObject({
@@ -299,7 +299,7 @@ describe('a probe refuses', () => {
 
   it('a volume with too little free space', async () => {
     await expect(probe({}, { disk: disk({ freeBytes: () => 5 << 20 }) })).rejects.toThrow(
-      /has too little free space: the probe needs 191 MiB, but only 5 MiB are free/,
+      /does not have enough free space: the probe needs 191 MiB, but only 5 MiB is available/,
     );
     expect(readdirSync(directory)).toEqual([]);
   });
@@ -341,7 +341,9 @@ describe('on the volume of a running etcd', () => {
     expect(result.warnings.some(({ code }) => code === 'live-etcd-differs')).toBe(slow > count / 100);
     expect(result.durationS).toBeLessThanOrEqual(15);
     expect(faultOf(result)).toBeUndefined();
-    expect(probeVerdictLine(result)).toContain('paced to 30 syncs/s because an etcd runs here (pid 9)');
+    expect(probeVerdictLine(result)).toContain(
+      'the probe is limited to 30 fsyncs/s because an etcd process is running here (pid 9)',
+    );
     expect(probeVerdictLine(result)).toContain('(1,000,000 samples)');
   });
 
@@ -350,7 +352,7 @@ describe('on the volume of a running etcd', () => {
     // Three of 300, as many as may be.
     const result = await probe({}, { tree: live, runner: simulatedRunner(() => (++syncs % 100 === 50 ? 12 : 7)) });
     expect(result.verdict).toBe('inconclusive');
-    expect(probeHeadline(result)).toMatch(/^Cannot tell, because 1% of the samples are slow.* 99% of synced writes/);
+    expect(probeHeadline(result)).toMatch(/^1% of samples exceeded the limit.* 99% of WAL fsyncs/);
   });
 
   it('its syncs are the answer if the probe alone is too close to the budget', async () => {
@@ -360,7 +362,7 @@ describe('on the volume of a running etcd', () => {
     expect(result.verdict).toBe('pass');
     expect(result.secondsToDecide).toBeUndefined();
     expect(probeHeadline(result)).toMatch(
-      /^Yes\. 99% of synced writes take under 9\.9 ms; etcd allows 10 ms\. Watched for \d+ s, [^.]+\.$/,
+      /^99% of WAL fsyncs took less than 9\.9 ms \(limit 10 ms\)\. Tested for \d+ s\. [^.]+\.$/,
     );
   });
 

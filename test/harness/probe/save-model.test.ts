@@ -123,8 +123,10 @@ describe('a disk model from a probe', () => {
     expect(1_000_000 / nowMs).toBeCloseTo(210, -1);
   });
 
-  it('needs a probe of the WAL', () => {
-    expect(() => modelFromProbe(probe([1], { walFsyncMs: emptyLatency() }), 'x')).toThrow(/needs a probe of the WAL/);
+  it('needs WAL fsync measurements', () => {
+    expect(() => modelFromProbe(probe([1], { walFsyncMs: emptyLatency() }), 'x')).toThrow(
+      /needs WAL fsync measurements/,
+    );
   });
 });
 
@@ -138,19 +140,19 @@ describe('the verdict of a probe in its model', () => {
 
   it.each<[string, Partial<Probe>, string, RegExp]>([
     ['a good disk', {}, 'pass', /as probed/],
-    ['slow commits', slowCommits, 'fail', /under ci-200-jobs: Backend commit p99: 140 ms/],
+    ['slow commits', slowCommits, 'fail', /Backend commit p99: 140 ms .* with the ci-200-jobs workload/],
     ['commits that only warn', { backendCommitMs: latencyOf(all(40)) }, 'pass', /as probed/],
     ['slow commits within a looser budget', { ...slowCommits, budgetMs: 50 }, 'fail', /must be below 100 ms/],
     ['a miss of a stricter budget', { verdict: 'fail', budgetMs: 1 }, 'pass', /as probed/],
-    ['waiting writes', { writeWaitMs: latencyOf(all(300)) }, 'fail', /Write wait p99: 300 ms/],
+    ['waiting writes', { writeWaitMs: latencyOf(all(300)) }, 'fail', /Write latency p99 \(with queueing\): 300 ms/],
     [
       'slow syncs without a CPU',
       { walFsyncMs: latencyOf(all(82)), verdict: 'inconclusive', band: 'critical', warnings: [busy] },
       'inconclusive',
-      /^its probe was inconclusive, because the CPU was busy$/,
+      /^inconclusive when probed, because the probe was waiting for CPU$/,
     ],
-    ['a folder in memory', { warnings: [{ code: 'memory', text: '' }] }, 'inconclusive', /in memory/],
-    ['too few syncs', { verdict: 'inconclusive', p99IntervalMs: null }, 'inconclusive', /was inconclusive/],
+    ['a folder in memory', { warnings: [{ code: 'memory', text: '' }] }, 'inconclusive', /in-memory filesystem/],
+    ['too few syncs', { verdict: 'inconclusive', p99IntervalMs: null }, 'inconclusive', /inconclusive when probed/],
   ])('reaches a plan: %s', (_, more, verdict, text) => {
     const judged = judgeModel(saved(more));
     expect(judged.verdict).toBe(verdict);

@@ -31,7 +31,7 @@ describe('an interruption', () => {
   it('names what was not measured, and recommends no disk', () => {
     const last = markInterrupted(judged({ path: '/b', partial: true }), ['/c']);
     const text = summary(probesOf([judged({ path: '/a' }), last]));
-    expect(text).toMatch(/^\? 1 of 2 passes.*Not measured: \/c\./);
+    expect(text).toMatch(/^\? 1 of 2 disks passed.*Not measured: \/c\./);
   });
 
   it('keeps a failure, which --accept then does not cover', () => {
@@ -69,14 +69,14 @@ describe('a saturated host', () => {
     [0, 1.1, false],
   ])('with %d idle CPUs and %d used by the probe is named: %s', (idleCpus, ownCpus, isNamed) => {
     const probe = judged(SLOW, on(idleCpus, ownCpus));
-    expect([probe.verdict, summary(probe).includes('The host was saturated')]).toEqual(['fail', isNamed]);
+    expect([probe.verdict, summary(probe).includes('The host’s CPUs were saturated')]).toEqual(['fail', isNamed]);
   });
 
   it('is named in a comparison, where each disk has its own remedy', () => {
     const stalled = judged({ path: '/b', longestSync: { durationMs: 1500, step: 'wal' } });
     const text = summary(probesOf([judged({ ...SLOW, path: '/a' }, on(0, 0.1)), stalled]));
-    expect(text).toContain('/a: The host was saturated: other processes used 1.9 of 2 CPUs.');
+    expect(text).toContain('/a: The host’s CPUs were saturated: other processes used 1.9 of 2 CPUs.');
     expect(text).toContain('/a: Use a faster disk.');
-    expect(text).toContain('/b: Find what else uses the disk');
+    expect(text).toContain('/b: Look for other I/O on this disk');
   });
 });

@@ -7,6 +7,7 @@ import { pageOf, probesOf } from '../../support/reports.ts';
 import { stretchesOf, probeLatencyChart } from '../../../src/harness/report/charts/probe-over-time.ts';
 import { ranked } from '../../../src/harness/report/describe/probes.ts';
 import { probeReasons, probeVerdictLine } from '../../../src/harness/report/describe/probe-answer.ts';
+import { probeSentence } from '../../../src/harness/report/describe/probe-summary.ts';
 import { upgraded } from '../../../src/harness/store/upgrade.ts';
 import { ladder, second, sustained, together, wal } from '../../support/probes.ts';
 import { buildProbe, buildRun } from '../../support/run-builder.ts';
@@ -36,12 +37,12 @@ const figureIds = (page: string): string[] =>
 
 describe('the page about a probe', () => {
   it.each([
-    ['wal', wal, ['fsync', 'series', 'disk-percentiles'], ['WAL segment switch', 'writes like etcd']],
+    ['wal', wal, ['fsync', 'series', 'disk-percentiles'], ['WAL segment switch', 'The wal recipe appends records']],
     [
       'ladder',
       ladder,
       ['ladder', 'fsync'],
-      ['100/s is the highest rate', 'At least up to 100/s, synced writes stay within the 10 ms budget'],
+      ['100/s is the highest rate', 'The disk sustains at least 100 fsyncs/s within the 10 ms limit'],
     ],
     ['together', together, ['neighbours', 'fsync'], ['with image-pull', 'over the limit']],
     [
@@ -63,8 +64,8 @@ describe('the page about a probe', () => {
   it('shows the table of a recipe without its chart if there is too little for a chart', async () => {
     const page = await pageOf(probesOf([{ ...ladder, ladder: ladder.ladder!.slice(0, 1) }]));
     expect(figureIds(page)).not.toContain('ladder');
-    expect(page).toContain('<h4>Latency by rate</h4>');
-    expect(page).toContain('Requested');
+    expect(page).toContain('<h4>Write latency by fsync rate</h4>');
+    expect(page).toContain('Target rate');
   });
 
   it('gives the same bytes again', async () => {
@@ -74,7 +75,7 @@ describe('the page about a probe', () => {
   it('ranks several disks and links to each', async () => {
     const bad = buildProbe({ medianMs: 30, changes: { path: '/mnt/bad', verdict: 'fail', band: 'degraded' } });
     const page = await pageOf(probesOf([bad, wal]));
-    expect(page).toContain('1 of 2 passes');
+    expect(page).toContain('1 of 2 disks passed');
     expect(page).toMatch(/href="#p2-top"[^]{0,100}\/mnt\/bad/);
     expect(page).toContain('id="p2-top"');
     const ids = figureIds(page);
@@ -106,20 +107,34 @@ describe('the text about a probe', () => {
 
   it('has the recipe, the latencies and the warnings', async () => {
     const shown = await text({ ...wal, warnings: [{ code: 'swap', text: 'Swap is on.' }] });
-    expect(shown).toContain('wal: writes like etcd');
-    expect(shown).toMatch(/fdatasync +[\d,]+/);
+    expect(shown).toContain('The wal recipe appends records');
+    expect(shown).toMatch(/WAL fsync +[\d,]+/);
     expect(shown).toContain('! Swap is on.');
   });
 
   it('has the results that only some recipes have', async () => {
     expect(await text(ladder)).toMatch(/400\/s +400\/s .* no\n/);
-    expect((await text(ladder)).split('\n')[0]).toContain('response at 100/s');
+    expect((await text(ladder)).split('\n')[0]).toContain('write latency (at 100/s)');
     expect(await text(together)).toMatch(/with image-pull .* fail\n/);
     expect(await text(sustained)).toContain('At 300/s, full burst credits would last 12 min.');
   });
 
   it('does not let a path move the cursor', async () => {
     expect(await text(buildProbe({ changes: { path: '/a\u001b[2J' } }))).not.toContain('\u001b');
+  });
+});
+
+describe('the headline of a probe', () => {
+  it.each([
+    [60, '/a meets etcd’s disk requirements'],
+    [5, '/a meets etcd’s disk requirements (provisional: probed for only 5 s)'],
+  ])('after %i s is: %s', (durationS, headline) => {
+    expect(probeSentence(probe('/a', 1, { durationS }))).toBe(headline);
+  });
+
+  it('names a custom limit in place of etcd’s requirements', () => {
+    const budget = { name: 'custom', p99Ms: 50, source: 'test' };
+    expect(probeSentence(probe('/a', 30, { budget, budgetMs: 50 }))).toBe('/a meets the custom 50 ms limit');
   });
 });
 
@@ -143,12 +158,14 @@ describe('the answer of a probe beside other work', () => {
   };
 
   it('names the work during which syncs may be too slow', () => {
-    expect(answer('pass', 'pass', 'pass')).toBe('WAL syncs were fast enough during all of this other work.');
-    expect(answer('pass', 'pass', 'inconclusive')).toMatch(/during this other work: image-pull\.$/);
+    expect(answer('pass', 'pass', 'pass')).toBe('WAL fsync p99 stayed within the limit in every phase.');
+    expect(answer('pass', 'pass', 'inconclusive')).toMatch(/with competing I\/O from: image-pull\.$/);
   });
 
   it('blames no other work if the syncs may be too slow without it', () => {
-    expect(answer('fail', 'fail', 'inconclusive')).toMatch(/^WAL syncs may be too slow even without other work/);
+    expect(answer('fail', 'fail', 'inconclusive')).toMatch(
+      /^WAL fsync p99 may exceed the limit even without competing I\/O/,
+    );
   });
 });
 
@@ -167,9 +184,11 @@ describe('probeVerdictLine', () => {
   it('says how to decide an inconclusive probe of an earlier release', () => {
     const inconclusive = { verdict: 'inconclusive', p99IntervalMs: null } as const;
     expect(probeVerdictLine(probe('/a', 9, { ...inconclusive, secondsToDecide: 90 }))).toMatch(
-      /^INCONCLUSIVE .*too few samples for an upper bound.*To decide, run etcdmark probe with --duration 5m\.$/,
+      /^INCONCLUSIVE .*too few samples for an upper bound.*For a conclusive result, run etcdmark probe with --duration 5m\.$/,
     );
-    expect(probeVerdictLine(probe('/a', 9, { ...inconclusive, secondsToDecide: null }))).toContain('It has no reserve');
+    expect(probeVerdictLine(probe('/a', 9, { ...inconclusive, secondsToDecide: null }))).toContain(
+      'The disk has no headroom',
+    );
   });
 
   it('is about commits for a backend probe', () => {
@@ -191,7 +210,7 @@ describe('the ranking of several disks', () => {
     const slow = probe('/etcd', 30, { verdict: 'fail', environment: { ...environment, hostName: 'a' } });
     const fast = probe('/etcd', 1, { environment: { ...environment, hostName: 'b' } });
     const text = await render(probesOf([slow, fast]), 'text');
-    expect(text.split('\n')[0]).toBe('Use /etcd (b, sda): 1 of 2 passes');
+    expect(text.split('\n')[0]).toBe('1 of 2 disks passed. Recommended: /etcd (b, sda)');
     expect(text).toMatch(/✗ \/etcd \(a, sda\) +WAL fsync p99/);
   });
 
@@ -201,9 +220,9 @@ describe('the ranking of several disks', () => {
 
   it('is an aligned table on a terminal, with one row each', async () => {
     const text = await render(probesOf(probes), 'text', { width: 110 });
-    expect(text).toMatch(/^Use \/best: 2 of 4 pass, and it is the fastest\n/);
+    expect(text).toMatch(/^2 of 4 disks passed\. Recommended: \/best \(lowest p99 latency\)\n/);
     const lines = text.slice(text.indexOf('  Path ')).split('\n');
-    const end = lines[0]!.indexOf('Fsync p99') + 'Fsync p99'.length;
+    const end = lines[0]!.indexOf('fsync p99') + 'fsync p99'.length;
     const rows = lines.slice(1, 5).map((line) => /^ +(\S \S+) +[\d.]+ ms$/.exec(line.slice(0, end))?.[1]);
     expect(rows).toEqual(['✓ /best', '✓ /good', '? /?', '✗ /slow']);
   });
@@ -215,5 +234,5 @@ it.each([
 ])('with %i slow syncs of 5,000, says why the chart may cross the limit: %s', (slow, isExplained) => {
   const series = [0, 1].map((t) => ({ t, count: 2500, p50: 1, p99: 12, max: 12 }));
   const { caption } = probeLatencyChart({ ...judged({ walFsyncMs: timed(5000, slow, 12) }), series }, 10)!;
-  expect(caption.includes('Single seconds may cross it')).toBe(isExplained);
+  expect(caption.includes('Individual seconds may exceed it')).toBe(isExplained);
 });

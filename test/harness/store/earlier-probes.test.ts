@@ -24,7 +24,7 @@ it.each(probes)('$name keeps its verdict, has no worse row, and says what would 
   expect(summary + (await render(probe, 'text'))).not.toMatch(/undefined|NaN/);
   if (probe.verdict !== 'inconclusive') return;
   expect(summary.replaceAll(/\s+/g, ' ')).toMatch(
-    /^[^✗]*: (there are too few samples[^✗]*--duration 5m|the CPU was busy[^✗]*Stop other work)/,
+    /^[^✗]*: (there are too few samples[^✗]*--duration 5m|the CPU was busy[^✗]*Stop other work|the probe was waiting for CPU[^✗]*Stop other processes)/,
   );
 });
 

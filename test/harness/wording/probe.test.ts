@@ -17,10 +17,10 @@ const fewIops = { backendCommitMs: timed(600, 100, 40), ...traitsOf(1, 1, 1e8, 3
 
 it.each([
   [timed(200, 3, 60), 'there are too few samples'],
-  [timed(1000, 11, 60), '1.1% of the samples are slow, too close to the 1% allowed'],
-  [bucketed({ 2: 989, 16: 11 }), 'up to 1.1% of the samples are slow, too close to the 1% allowed'],
+  [timed(1000, 11, 60), '1.1% of samples exceeded the limit, too close to the allowed 1%'],
+  [bucketed({ 2: 989, 16: 11 }), 'up to 1.1% of samples exceeded the limit, too close to the allowed 1%'],
   [bucketed({ 2: 970, 16: 30 }), 'the limit lies inside a bucket of etcd’s histogram'],
-  [emptyLatency(), 'not everything was measured'],
+  [emptyLatency(), 'some metrics were not measured'],
 ])('says why a p99 is inconclusive: %#', (walFsyncMs, because) => {
   expect(worded({ walFsyncMs }).because).toBe(because);
 });
@@ -36,12 +36,16 @@ it.each<[Window, string]>([
 });
 
 it.each<[string, RegExp, Partial<Probe>]>([
-  ['a pass', /^To catch rarer stalls: --duration 30m$/, fast],
-  ['a pass without commits', /^Commits .* not tested\. To test them: etcdmark probe \/var\/lib\/etcd$/, {}],
-  ['slow syncs', /^Use a disk with faster syncs/, { ...slow(100), ...traitsOf(6) }],
-  ['a minute near the limit', /^To decide, probe for longer: --duration 5m$/, slow(11)],
-  ['five minutes of that', /^It has no reserve .* Use a faster disk/, { ...slow(11), durationS: 300 }],
-  ['slow commits', /^For faster commits, raise the IOPS of the volume/, fewIops],
+  ['a pass', /^To catch rare stalls, probe for longer: --duration 30m$/, fast],
+  [
+    'a pass without commits',
+    /^Backend commits .* not tested\. To test them, run: etcdmark probe \/var\/lib\/etcd$/,
+    {},
+  ],
+  ['slow syncs', /^Use a disk with lower fsync latency/, { ...slow(100), ...traitsOf(6) }],
+  ['a minute near the limit', /^For a conclusive result, probe for longer: --duration 5m$/, slow(11)],
+  ['five minutes of that', /^The disk has no headroom .* Use a faster disk/, { ...slow(11), durationS: 300 }],
+  ['slow commits', /^For faster commits, increase the volume’s IOPS/, fewIops],
   [
     'those on a small volume',
     /^This volume \(954 MiB\) is too small for the recommended 8 GiB quota\. Resize it to 20 GiB\. For faster commits/,
@@ -56,10 +60,10 @@ it.each<[string, RegExp, Partial<Probe>]>([
 });
 
 it.each<[Partial<Probe>, RegExp]>([
-  [{ ...slow(100), ...traitsOf(5.1) }, /^even a small sync alone takes 5.1 ms$/],
-  [{ ...slow(100), ...traitsOf(4, 9) }, /^the disk needs 5 ms to wake up after a pause$/],
-  [{ ...slow(100), ...traitsOf(4, 4, 29e6) }, /writes only 27.7 MiB\/s$/],
-  [fewIops, /^commits write scattered pages, and at the 3,000 IOPS/],
+  [{ ...slow(100), ...traitsOf(5.1) }, /^even a small fsync takes 5.1 ms with no other load$/],
+  [{ ...slow(100), ...traitsOf(4, 9) }, /^the disk takes 5 ms to wake up from idle$/],
+  [{ ...slow(100), ...traitsOf(4, 4, 29e6) }, /throughput is only 27.7 MiB\/s$/],
+  [fewIops, /^the disk delivers only 3,000 random write IOPS/],
 ])('gives the figure of a cause: %#', (changes, cause) => {
   expect(judged(changes).cause).toMatch(cause);
 });

@@ -13,12 +13,12 @@ export const disksCommand = defineCommand({
   name: 'disks',
   summary: SUMMARIES.disks,
   examples: [
-    ['disks', 'Cloud volumes, local disks and network storage'],
-    ['disks gp3 io2:5000iops gp2:334GiB', 'Some of them; sizes and provisioned IOPS can be chosen'],
+    ['disks', 'List all built-in disk models'],
+    ['disks gp3 io2:5000iops gp2:334GiB', 'Show specific models, with a size or provisioned IOPS'],
   ],
   options: {
-    model: listOption('model', text('MODEL'), 'Names of disk models (default: all)'),
-    details: { ...DETAILS_OPTION, help: 'Show the limits and sources of every disk, as for those that you name' },
+    model: listOption('model', text('MODEL'), 'Disk models to show (default: all)'),
+    details: { ...DETAILS_OPTION, help: 'Show the description and caveats of every model' },
   },
   run: async ({ model: names, json, details }, context) => {
     const areNamed = names.length > 0;

@@ -35,7 +35,7 @@ interface DiskRule {
   readonly judge: (subject: Subject, limits: Limits) => Found | undefined;
 }
 
-const OF_PLAN = 'the minimum of the plan';
+const OF_PLAN = 'the plan’s minimum requirements';
 const MAINTENANCE = 'etcd documentation, "Maintenance"';
 
 /** Of two checks with the same verdict, the earlier one can be the cause of the later. */

@@ -238,7 +238,11 @@ async function untilEnded(
       if (clock.nowMs() > latestMs() + 1000) load.stop();
       if (silentS < HANG_AFTER_S) timer = clock.after(1000, check);
       else
-        reject(new OperationError(`the volume hangs: no write or fdatasync has finished for ${silentS.toFixed(0)} s`));
+        reject(
+          new OperationError(
+            `the volume is not responding: no write or fsync has completed for ${silentS.toFixed(0)} s`,
+          ),
+        );
     };
     timer = clock.after(1000, check);
   });

@@ -40,7 +40,7 @@ export function parseRecordSizes(text: string): RecordSizes {
     const weight = parseInUnit(share, SHARE, '%', '--record-sizes') ?? 0;
     if (bytes < 1 || bytes > DEFAULT_MAX_REQUEST_BYTES || weight <= 0) {
       throw new UsageError(
-        `record sizes '${text}': '${part}' is not BYTES:WEIGHT with 1 to ${DEFAULT_MAX_REQUEST_BYTES} bytes and a weight above 0, such as 900:60`,
+        `record sizes '${text}': '${part}' is not BYTES:WEIGHT: use 1 to ${DEFAULT_MAX_REQUEST_BYTES} bytes and a positive weight, such as 900:60`,
       );
     }
     return { bytes, weight };

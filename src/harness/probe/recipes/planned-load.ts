@@ -23,7 +23,7 @@ export function plannedChains(needs: Omit<PlannedNeeds, 'minimum'>, cycleMs: num
     const gapMs = (): number => (-1000 * Math.log(1 - random.float())) / writesPerS;
     for (let atMs = from * cycleMs + gapMs(); atMs < to * cycleMs; atMs += gapMs()) {
       if (chains.push({ atMs, bytes: [Math.ceil(scale * nextSize())] }) > MOST_CHAINS) {
-        throw new UsageError('the plan has more writes than a probe can schedule: plan for a smaller cluster');
+        throw new UsageError('the plan’s write rate is too high for a probe: plan for a smaller cluster');
       }
     }
   }

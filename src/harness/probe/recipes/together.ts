@@ -56,7 +56,7 @@ async function runPhases(context: RecipeContext): ReturnType<Recipe['run']> {
       phases,
       warnings: harmfulNeighbours(phases).map((neighbour) => ({
         code: 'neighbour',
-        text: `With ${neighbour} on the same volume, the p99 exceeds the budget: move it to another volume.`,
+        text: `With ${neighbour} on the same volume, WAL fsync p99 exceeds the limit. Move that I/O to another volume.`,
       })),
       method: {
         ...result.probe.method!,

@@ -8,7 +8,7 @@ const RANGES_PER_DECADE = 10;
 /** Height of a row of labels above the plot. */
 const LABEL_ROW = 16;
 
-const WAL = { title: 'Synced writes to the WAL', calls: 'fdatasync calls' } as const;
+const WAL = { title: 'WAL fsync latency distribution', calls: 'fsyncs' } as const;
 
 /** Histogram of the synced writes with the budget. Counts are logarithmic, so that rare slow writes are visible. */
 export function fsyncChart(
@@ -34,10 +34,10 @@ export function fsyncChart(
   ];
   return {
     title,
-    caption: `Number of ${calls} by duration. The p99 must be below the limit of ${formatMs(budgetMs)}, so one call in a hundred may be over it. Both axes are logarithmic.`,
+    caption: `Number of ${calls} by latency. Up to 1% may exceed the ${formatMs(budgetMs)} limit. Both axes are logarithmic.`,
     legend: [
       { label: 'within the limit', mark: 'area', colour: 'accent' },
-      { label: `over the limit`, mark: 'area', colour: 'fail' },
+      { label: 'over the limit', mark: 'area', colour: 'fail' },
       { label: 'p99', mark: 'line', colour: 'text', dash: [5, 4] },
     ],
     description: `${formatCount(latency.count)} ${calls}: median ${formatMs(latency.p50)}, p99 ${formatMs(latency.p99)}, max ${formatMs(latency.max)}. ${formatShare(late / latency.count)} took ${formatMs(budgetMs)} or longer.`,
@@ -49,7 +49,7 @@ export function fsyncChart(
       return { layer: [layer(bars, { type: 'rect', stroke: COLOUR.surface, strokeWidth: 1 }, encoding), ...lines] };
     },
     table: {
-      columns: ['Duration', 'Count', 'Share'],
+      columns: ['Latency', 'Count', 'Share'],
       rows: bars.map(({ low, high, count }) => [
         `${formatMs(low)} – ${formatMs(high)}`,
         formatCount(count),

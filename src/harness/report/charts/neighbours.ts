@@ -14,8 +14,8 @@ export function neighbourChart(probe: Probe, table: Chart['table'], budgetMs: nu
     .map(({ name, walFsyncMs, verdict }) => `${name}: p99 ${formatMs(walFsyncMs.p99 ?? 0)}, ${verdict}.`)
     .join(' ');
   return {
-    title: 'WAL latency during other work on the disk',
-    caption: `p99 of fdatasync with its ${formatShare(probe.confidence)} confidence interval. The red line is the limit of ${formatMs(budgetMs)}. Work is too heavy for this disk if the whole interval is over the limit. The axis is logarithmic.`,
+    title: 'WAL fsync p99 with competing I/O',
+    caption: `Bars show the ${formatShare(probe.confidence)} confidence interval. A phase fails if its whole interval is above the ${formatMs(budgetMs)} limit (red line). The axis is logarithmic.`,
     legend: [
       { label: 'within the limit or inconclusive', mark: 'area', colour: 'accent' },
       { label: 'over the limit', mark: 'area', colour: 'fail' },

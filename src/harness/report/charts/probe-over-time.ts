@@ -1,3 +1,4 @@
+import { judgedLatency } from '../../judge/disk/stored.ts';
 import { combineSyncs } from '../../results/merged-series.ts';
 import { checksOf, formatCount, formatMs, formatRate, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { largest } from '../../results/stats/index.ts';
@@ -26,11 +27,11 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
   const isPassed = checksOf(probe).some(({ id, verdict }) => id === 'wal-fsync' && verdict === 'pass');
   const allowed =
     isCrossed && isPassed
-      ? ` Single seconds may cross it: the limit is for the p99 of all syncs together, which was ${formatMs(probe.walFsyncMs.p99!)}.`
+      ? ` Individual seconds may exceed it, because it applies to the overall p99 (${formatMs(judgedLatency(probe).p99!)}).`
       : '';
   return withMarks(marksOf(probe), spanS, {
-    title: 'Latency over time',
-    caption: `The latency that is compared with the limit, for each second. The red line is the limit of ${formatMs(budgetMs)}.${allowed} The latency axis is logarithmic.`,
+    title: `${probe.recipe === 'backend' ? 'Backend commit' : probe.ladder ? 'Write' : 'WAL fsync'} latency over time`,
+    caption: `The red line is the ${formatMs(budgetMs)} limit.${allowed} The latency axis is logarithmic.`,
     legend: linesLegend(LATENCY_LINES, budgetMs),
     height: 210,
     layers: (width) => {
@@ -56,11 +57,13 @@ export function probeRateChart(probe: Probe): Chart | undefined {
   const marks = marksOf(probe).filter(({ letter }) => letter !== SEGMENT.letter);
   const baseline = sustained.burst?.baselineRatePerS;
   const left =
-    baseline === undefined ? '' : ` The dashed line is the rate without burst credits, ${formatRate(baseline)}.`;
+    baseline === undefined
+      ? ''
+      : ` The dashed line is the baseline rate without burst credits (${formatRate(baseline)}).`;
   return withMarks(marks, spanS, {
-    title: 'Synced writes over time',
-    caption: `Synced writes per second.${left}`,
-    legend: [{ label: 'synced writes', mark: 'area', colour: 'accent' }],
+    title: 'WAL fsync rate over time',
+    caption: `Completed fsyncs per second.${left}`,
+    legend: [{ label: 'fsyncs/s', mark: 'area', colour: 'accent' }],
     height: 150,
     layers: (width) => {
       const values = stretchesOf(seconds, MOST_POINTS[width]).map(({ t, countPerS }) => ({ t, perS: countPerS }));
@@ -70,13 +73,13 @@ export function probeRateChart(probe: Probe): Chart | undefined {
         baseline === undefined ? [] : [0, spanS].map((t) => ({ t, perS: baseline })),
       );
     },
-    table: stretchTable(seconds, ['Synced writes/s'], ({ countPerS }) => [formatCount(countPerS)]),
-    description: `Synced writes per second over ${formatSeconds(spanS)}.${left}`,
+    table: stretchTable(seconds, ['fsyncs/s'], ({ countPerS }) => [formatCount(countPerS)]),
+    description: `WAL fsyncs per second over ${formatSeconds(spanS)}.${left}`,
   });
 }
 
 const SEGMENT = { letter: 'W', label: 'WAL segment switch' };
-const LEVEL = { letter: 'M', label: 'lasting change' };
+const LEVEL = { letter: 'M', label: 'sustained change' };
 const BURST = { letter: 'B', label: 'burst credits ran out' };
 
 /** More marks than these would hide the curve. The table has all segment switches. */
@@ -96,7 +99,7 @@ function marksOf({ series = [], sustained }: Probe): TimeMark[] {
 function stretchTable(seconds: readonly Second[], columns: string[], row: (one: Stretch) => string[]): Chart['table'] {
   const rows = stretchesOf(seconds, TABLE_ROWS);
   const span = rows[0]?.spanS ?? 1;
-  const note = `Each row covers ${formatSeconds(span)}. Its p99 is that of the worst second. The stored probe has finer steps.`;
+  const note = `Each row covers ${formatSeconds(span)} and shows the p99 of its worst second. The JSON result has a higher resolution.`;
   return {
     columns: ['Time', ...columns],
     rows: rows.map((one) => [timeText(one.t), ...row(one)]),

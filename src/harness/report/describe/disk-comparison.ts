@@ -15,30 +15,30 @@ export function describeDiskComparison({ verdict, disks, plan, notMeasured }: Re
   const neighbour = disks[0]?.run.target.neighbour;
   const isUndecided = disks.every((disk) => disk.verdict === 'inconclusive');
   const outcome = isUndecided
-    ? 'The load could not be judged on any disk'
-    : `The load passed on ${passed} of ${countOf(disks.length, 'disk')}`;
-  const text = `${outcome}${neighbour === undefined ? '' : `, beside ${neighbour}`}.`;
+    ? 'The workload was inconclusive on every disk'
+    : `The workload passed on ${passed} of ${countOf(disks.length, 'disk')}`;
+  const text = `${outcome}${neighbour === undefined ? '' : `, with ${neighbour} on the same volume`}.`;
   const rows = disks.map(({ model, verdict: own, run }) => [model, { verdict: own }, ...loadCells(run)]);
   const responses = disks.map(({ model, run }) => ({ label: model, latency: run.total.responseMs }));
   const choice = plan && decision(plan);
   return [
     answer({
-      subject: 'Disk models compared',
+      subject: 'Disk model comparison',
       verdict,
       text: notMeasured ? `${notMeasuredText(notMeasured)} ${text}` : text,
-      second: choice && { text: passed === 0 ? `By computation: ${choice.text}` : choice.text },
+      second: choice && { text: passed === 0 ? `Estimated, not measured: ${choice.text}` : choice.text },
       figures: choice?.figures ?? [],
       partial: notMeasured !== undefined || disks.some(({ run }) => run.partial),
     }),
     list(disks.map((disk) => ({ mark: disk.verdict, title: `${disk.model}:`, text: runHeadline(disk.run) }))),
     table({ columns: ['Disk', 'Verdict', ...LOAD_COLUMNS], rows }),
     list(disks.flatMap((disk) => (disk.note === undefined ? [] : { mark: 'warning', text: disk.note }))),
-    note('p50 and p99 are response times of the bundled cluster (not etcd).'),
+    note('p50 and p99 are request latencies of the bundled cluster (not etcd).'),
     neighbour !== undefined &&
       passed < disks.length &&
-      note('A volume for etcd alone may cost less than a faster one: run this again without --neighbour.'),
+      note('A dedicated volume may cost less than a faster one. To test that, run again without --neighbour.'),
     plan && [diskChoice(plan), planSettings(plan)],
-    byPercentile('compare-response', 'Response time by percentile', '', responses),
+    byPercentile('compare-response', 'Request latency by percentile', '', responses),
     runAgain(disks[0]?.run.command, disks[0]?.run.environment),
   ];
 }

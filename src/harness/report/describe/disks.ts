@@ -1,6 +1,6 @@
 /** The known disk models with their latencies, limits and sources. */
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
-import { countOf, formatCount, formatMs, type Verdict } from '../../results/run/index.ts';
+import { capitalized, countOf, formatCount, formatMs, type Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, inShort, list, paragraph, section, table } from '../blocks.ts';
 import type { ResultOf } from '../../results/result.ts';
 import type { ReportOptions } from '../options.ts';
@@ -16,28 +16,34 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
     disk.name,
     formatMs(disk.p50Ms),
     formatMs(disk.p99Ms),
-    disk.verdict === 'inconclusive' && disk.p99Ms < limitMs ? 'probably: probe it' : FAST_ENOUGH[disk.verdict],
+    disk.verdict === 'inconclusive' && disk.p99Ms < limitMs ? 'probably' : FAST_ENOUGH[disk.verdict],
     joined([ifKnown(disk.writesPerS, formatCount) ?? '–', ifKnown(disk.burstWritesPerS, formatCount)], ', burst '),
     disk.asOf,
     disk.confidence,
     disk.sources.map((source) => sources.indexOf(source) + 1).join(', '),
   ]);
   const each = list(
-    disks.map((disk) => ({ title: `${disk.name}:`, text: joined([disk.title, disk.text, disk.note], '; ') })),
+    disks.map((disk) => ({
+      title: `${disk.name}:`,
+      text: joined(
+        [`${disk.title}.`, `${disk.text.startsWith('fsync') ? disk.text : capitalized(disk.text)}.`, disk.note],
+        ' ',
+      ),
+    })),
   );
   return [
-    detail(answer({ subject: 'Disk models', text: countOf(disks.length, 'known disk') })),
+    detail(answer({ subject: 'Disk models', text: countOf(disks.length, 'disk model') })),
     table({
-      columns: ['Model', 'fsync p50', 'fsync p99', 'Fast enough', 'IOPS', 'As of', 'Trust', 'Sources'],
+      columns: ['Model', 'fsync p50', 'fsync p99', 'Fast enough', 'IOPS', 'As of', 'Confidence', 'Sources'],
       rows,
     }),
     paragraph(
-      `etcd needs an fsync p99 under ${limit}, and IOPS for its bursts. The latencies are those of a quiet disk within its IOPS. “Fast enough” is for a small cluster. For yours: etcdmark plan --nodes 300 --disk gp3`,
+      `etcd needs an fsync p99 below ${limit} and enough IOPS for write bursts. Latencies are modeled for a disk below its IOPS limit, so probe the actual disk. “Fast enough” assumes a small cluster. To check your own, run: etcdmark plan --nodes 300 --disk gp3`,
     ),
     paragraph(
-      'Trust: medium means one or two published measurements, low means an assumed latency, which decides nothing.',
+      'Confidence is medium for latencies fitted to one or two published measurements. It is low for assumed latencies, which never decide a verdict.',
     ),
-    details ? each : [detail(each), inShort(paragraph('etcdmark disks gp3 tells more about one disk.'))],
+    details ? each : [detail(each), inShort(paragraph('For details on one model, run: etcdmark disks gp3'))],
     section('Sources', list(sources, 'steps')),
   ];
 }

@@ -42,10 +42,8 @@ export function probeVerdictLine(probe: Probe): string {
     ...capacityParts(probe),
     ...labelsOf(probe.environment),
     recipe !== undefined && recipe !== 'wal' && recipe !== 'member' && `recipe ${recipe}`,
-    ifKnown(maxRatePerS, (rate) =>
-      rate ? `highest rate within the budget ${formatRate(rate)}` : 'no rate within the budget found',
-    ),
-    probe.partial && 'cut short',
+    ifKnown(maxRatePerS, (rate) => (rate ? `max rate within the limit ${formatRate(rate)}` : 'no rate met the limit')),
+    probe.partial && 'interrupted',
     ...liveEtcdTexts(probe),
   ];
   const caveats = probe.warnings
@@ -66,7 +64,7 @@ export function intervalText({ p99IntervalMs, confidence }: Probe): string {
   return `${formatShare(confidence)} confidence interval ${formatMs(low)} to ${formatMs(high)}`;
 }
 
-const CALLS: Readonly<Record<string, string>> = { 'WAL fsync': 'synced writes', 'backend commit': 'backend commits' };
+const CALLS: Readonly<Record<string, string>> = { 'WAL fsync': 'WAL fsyncs', 'backend commit': 'backend commits' };
 
 /** The answer to “Is this disk good enough for etcd?” with the figure and its limit, and what the answer holds for. */
 export function probeHeadline(probe: Probe): string {
@@ -76,13 +74,15 @@ export function probeHeadline(probe: Probe): string {
 function probeAnswer(probe: Probe): string {
   const { verdict, cause } = probe;
   const [deciding] = checksOf(probe);
-  const yes = isFioTest(probe) ? 'It passes fio’s test.' : 'Yes.';
-  const opening = { pass: yes, fail: 'No.', inconclusive: `Cannot tell, because ${deciding.because}.` }[verdict];
-  if (probe.recipe === 'fio') return `${opening} ${fioAnswer(probe)}`;
+  const opening =
+    verdict === 'inconclusive'
+      ? `${capitalized(deciding.because ?? verdict)}.`
+      : verdict === 'pass' && isFioTest(probe) && 'Passed the fio test.';
+  if (probe.recipe === 'fio') return joined([opening, fioAnswer(probe)], ' ');
   const isByP99 = verdict === 'pass' || deciding.id === 'wal-fsync';
   const answer = isByP99
-    ? (recipeView(probe).headline ?? `${opening} ${p99Text(probe)}.`)
-    : `${opening} ${deciding.text}.`;
+    ? (recipeView(probe).headline ?? joined([opening, `${p99Text(probe)}.`], ' '))
+    : joined([opening, `${deciding.text}.`], ' ');
   const warned = checksOf(probe).flatMap(({ isWarning, text }) => (isWarning && verdict === 'pass' ? `${text}.` : []));
   return joined([answer, neighbourText(probe), ...warned, cause && `Cause: ${cause}.`], ' ');
 }
@@ -103,11 +103,11 @@ export function neighbourText({ phases = [], method }: Probe): string | undefine
   const [, alone, ...others] = phases;
   if (alone === undefined) return undefined;
   if (method?.judgedBeside !== undefined) {
-    return `That is beside ${method.judgedBeside}; without it the p99 is ${orDash(alone.walFsyncMs, 'p99')}.`;
+    return `Measured with ${method.judgedBeside} on the same volume. Without it, WAL fsync p99 is ${orDash(alone.walFsyncMs, 'p99')}.`;
   }
   const harmful = others.filter(({ verdict }) => verdict === 'fail');
-  const effects = harmful.map(({ name, walFsyncMs }) => `${name} the p99 is ${orDash(walFsyncMs, 'p99')}`);
-  return `${['That is without neighbours', ...effects].join('; ')}.`;
+  const effects = harmful.map(({ name, walFsyncMs }) => `WAL fsync p99 ${name} is ${orDash(walFsyncMs, 'p99')}.`);
+  return ['Measured without competing I/O.', ...effects].join(' ');
 }
 
 function scopeText({
@@ -120,23 +120,21 @@ function scopeText({
   sustained,
 }: Probe): string | undefined {
   if (stalls === undefined || durationS === undefined || (load === undefined && verdict !== 'pass')) return undefined;
-  const without = !backendCommitMs ? ' without database commits' : compaction ? '' : ' without a compaction';
+  const without = !backendCommitMs ? ' without backend commits' : compaction ? '' : ' without a compaction';
   const rate = load && `${formatNumber(load.writesPerS)} writes/s${without}`;
-  const under = rate && (load.name === undefined ? `at ${rate}` : `under the load of ${load.name} (${rate})`);
-  const watched = joined([`Watched for ${formatSeconds(durationS)}`, under], ' ');
+  const under = rate && (load.name === undefined ? `at ${rate}` : `with ${load.name} (${rate})`);
+  const tested = joined([`Tested for ${formatSeconds(durationS)}`, under], ' ');
   return verdict === 'pass' && !sustained?.burst
-    ? `${watched}, so rarer stalls and the end of burst credits go unseen.`
-    : `${watched}.`;
+    ? `${tested}. Rare stalls and burst credit exhaustion can take longer to appear.`
+    : `${tested}.`;
 }
 
 function p99Text(probe: Probe): string {
   const { measured: p99Ms = judgedLatency(probe).p99 ?? 0 } = checksOf(probe).find(({ id }) => id === 'wal-fsync')!;
-  const calls = CALLS[judgedName(probe)] ?? `syncs (${judgedName(probe)})`;
-  const isOfEtcd = probe.budget === undefined || probe.budget.name.startsWith('etcd');
-  const limit = `${isOfEtcd ? 'etcd allows' : 'the limit is'} ${formatMs(budgetOf(probe))}`;
+  const calls = CALLS[judgedName(probe)] ?? 'writes';
   return p99Ms < budgetOf(probe)
-    ? `99% of ${calls} take under ${formatMs(p99Ms)}; ${limit}`
-    : `1% of ${calls} take over ${formatMs(p99Ms)}; ${limit}`;
+    ? `99% of ${calls} took less than ${formatMs(p99Ms)} (limit ${formatMs(budgetOf(probe))})`
+    : `1% of ${calls} took more than ${formatMs(p99Ms)} (limit ${formatMs(budgetOf(probe))})`;
 }
 
 /** A recipe can judge other calls than the syncs of a WAL. */
@@ -180,12 +178,12 @@ export function isFioTest({ recipe }: Probe): boolean {
 }
 
 const POWER_LOSS =
-  'No test shows whether a drive keeps synced data through a power cut: choose one with power-loss protection.';
+  'The probe cannot verify that data survives a power failure. Use a drive with power-loss protection.';
 
 /** What is good to know about the disk, but cannot be changed. */
 export function probeRemarks(probe: Probe | undefined): string {
   const remarks = (probe?.warnings ?? []).filter(isRemark);
   return remarks.some(({ code }) => code === 'virtual-disk')
-    ? 'This is a virtual disk: only its host knows whether synced data is durable.'
+    ? 'This is a virtual disk, so durability depends on the hypervisor and cannot be verified from the guest.'
     : joined([...remarks.map(({ text }) => text), probe && POWER_LOSS], ' ');
 }

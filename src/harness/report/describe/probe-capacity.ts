@@ -14,11 +14,12 @@ import { joined, orDash, roughly } from './parts.ts';
 export function capacityFacts(probe: Probe): Blocks {
   const { traits, compaction, database, wear, load } = probe;
   return facts([
-    ['Compaction', compaction && compactionText(compaction)],
-    ['Writes', speedText(traits)],
-    ['Database', database && databaseText(database, load?.name)],
-    ['Cold read', traits?.coldRead && database && coldReadText(traits.coldRead, database.sizeBytes)],
-    ['Wear', wear && wearText(wear)],
+    ['Write performance', speedText(traits)],
+    ['Compaction time', compaction && compactionText(compaction)],
+    ['p99 during compaction', compaction && compactionLatencyText(compaction)],
+    ['Database size', database && databaseText(database, load?.name)],
+    ['Cold database read', traits?.coldRead && database && coldReadText(traits.coldRead, database.sizeBytes)],
+    ['Drive wear', wear && wearText(wear)],
   ]);
 }
 
@@ -31,25 +32,31 @@ function speedText(traits: Probe['traits']): string | undefined {
   return traits?.iops ? `${formatCount(roughly(traits.iops))} IOPS, ${formatBytes(traits.bytesPerS)}/s` : undefined;
 }
 
-function compactionText({ durationS, share, walFsyncMs, backendCommitMs }: NonNullable<Probe['compaction']>): string {
-  const p99s = `WAL fsync ${orDash(walFsyncMs, 'p99')}, commit ${orDash(backendCommitMs, 'p99')}`;
-  return `${formatMs(1000 * durationS)} (${formatShare(share)} of the time); p99 during it: ${p99s}`;
+function compactionText({ durationS, share }: NonNullable<Probe['compaction']>): string {
+  return `${formatMs(1000 * durationS)} (${formatShare(share)} of the compaction interval)`;
 }
 
-function databaseText({ sizeBytes, isGiven, roomBytes }: NonNullable<Probe['database']>, load = 'this load'): string {
-  const size = `${formatBytes(sizeBytes)}${isGiven ? '' : ` from ${load}`}`;
-  return joined([size, roomBytes !== undefined && `the volume has room for ${formatBytes(roomBytes)}`], '; ');
+function compactionLatencyText({ walFsyncMs, backendCommitMs }: NonNullable<Probe['compaction']>): string {
+  return `WAL fsync ${orDash(walFsyncMs, 'p99')}, backend commit ${orDash(backendCommitMs, 'p99')}`;
+}
+
+function databaseText(
+  { sizeBytes, isGiven, roomBytes }: NonNullable<Probe['database']>,
+  name = 'the workload',
+): string {
+  const size = `${formatBytes(sizeBytes)}${isGiven ? '' : ` (estimated from ${name})`}`;
+  return joined([size, roomBytes !== undefined && `${formatBytes(roomBytes)} available`], ', ');
 }
 
 function coldReadText(speed: NonNullable<NonNullable<Probe['traits']>['coldRead']>, sizeBytes: number): string {
   const took = (bytesPerS: number): string => formatSeconds(roughly(sizeBytes / bytesPerS));
-  return `${took(speed.bytesPerS)} at a start; ${took(speed.pagewiseBytesPerS)} if the database falls out of memory`;
+  return `${took(speed.bytesPerS)} at startup, ${took(speed.pagewiseBytesPerS)} after page cache eviction`;
 }
 
 function wearText({ bytesPerYear, enduranceBytes }: NonNullable<Probe['wear']>): string {
   const terabytes = (bytes: number): string => `${formatNumber(bytes / 1e12)} TB`;
   const life =
     enduranceBytes &&
-    `${terabytes(enduranceBytes)} last ${formatNumber(roughly(enduranceBytes / bytesPerYear))} years at most`;
-  return joined([`at least ${terabytes(roughly(bytesPerYear))} written a year`, life || undefined], '; ');
+    `a ${terabytes(enduranceBytes)} endurance rating lasts at most ${formatNumber(roughly(enduranceBytes / bytesPerYear))} years`;
+  return joined([`at least ${terabytes(roughly(bytesPerYear))} written per year`, life || undefined], '; ');
 }

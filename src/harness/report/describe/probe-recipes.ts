@@ -35,19 +35,21 @@ type Phase = NonNullable<Probe['phases']>[number];
 const MIN_FIO_PAIRS = 6;
 
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
-  member: 'uses the disk as one member does: WAL syncs as a load makes them due, database commits, and a compaction',
-  wal: 'writes like etcd: records in preallocated segments of 64 MB, with an fdatasync after each record',
-  'fio-2300': 'the same as fio --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m',
-  'fio-8000': 'the same with --bs=8000 --size=100m --runtime=60 --time_based, which OpenShift recommends',
-  backend: 'commits scattered pages like etcd’s database, with one sync every 100 ms',
-  together: 'runs WAL and backend at once, then adds each --neighbour in turn',
-  ladder: 'finds the highest rate of synced writes whose p99 stays within the budget',
-  sustained: 'writes like etcd for 40 minutes, to find out when burst credits run out and how fast the disk is then',
+  member: 'reproduces the I/O of one etcd member (WAL fsyncs, backend commits and a compaction)',
+  wal: 'appends records to preallocated 64 MB WAL segments, with an fdatasync after each record',
+  'fio-2300': 'is equivalent to fio --rw=write --ioengine=sync --fdatasync=1 --bs=2300 --size=22m',
+  'fio-8000':
+    'is equivalent to OpenShift’s recommended test, fio --rw=write --ioengine=sync --fdatasync=1 --bs=8000 --size=100m --runtime=60 --time_based',
+  backend: 'writes random pages like etcd’s backend, with one commit every 100 ms',
+  together: 'runs WAL and backend writes together, then adds each --neighbour in turn',
+  ladder: 'finds the highest fsync rate at which p99 latency stays within the limit',
+  sustained:
+    'writes to a WAL for 40 minutes by default, to find when burst credits run out and how the disk performs without them',
 };
 
 /** Undefined for results of fio. */
 export function recipeText({ recipe = 'wal' }: Pick<Probe, 'recipe'>): string | undefined {
-  return Object.hasOwn(DESCRIPTIONS, recipe) ? `Recipe ${recipe}: ${DESCRIPTIONS[recipe]}.` : undefined;
+  return Object.hasOwn(DESCRIPTIONS, recipe) ? `The ${recipe} recipe ${DESCRIPTIONS[recipe]}.` : undefined;
 }
 
 export function recipeView(probe: Probe): RecipeView {
@@ -74,29 +76,27 @@ function ladderView({ ladder: rungs = [], budgetMs = DEFAULT_THRESHOLDS.walFsync
   const judged = judgedRung(rungs);
   if (judged === undefined) return {};
   return {
-    judgedName: `response at ${formatRate(judged.ratePerS)}`,
-    headline: ladderHeadline(rungs, judged, `the ${formatMs(budgetMs)} budget`),
+    judgedName: `write latency (at ${formatRate(judged.ratePerS)})`,
+    headline: ladderHeadline(rungs, judged, formatMs(budgetMs)),
     table: rungTable(rungs),
   };
 }
 
-function ladderHeadline(rungs: readonly Rung[], { ratePerS, verdict, responseMs }: Rung, budget: string): string {
-  if (verdict === 'fail') return `Synced writes exceed ${budget} even at ${formatRate(ratePerS)}.`;
+function ladderHeadline(rungs: readonly Rung[], { ratePerS, verdict, responseMs }: Rung, limit: string): string {
+  if (verdict === 'fail') return `Write latency p99 exceeds the ${limit} limit even at ${formatRate(ratePerS)}.`;
   if (verdict !== 'pass') {
-    const seen = isMeasured(responseMs)
-      ? ` At ${formatRate(ratePerS)}, 99% of them took under ${formatMs(responseMs.p99)}.`
-      : '';
-    return `It is inconclusive how many synced writes per second stay within ${budget}.${seen}`;
+    const seen = isMeasured(responseMs) ? ` At ${formatRate(ratePerS)}, the p99 was ${formatMs(responseMs.p99)}.` : '';
+    return `The maximum fsync rate within the ${limit} limit could not be determined.${seen}`;
   }
   const next = [...rungs].sort((a, b) => a.ratePerS - b.ratePerS).find((rung) => rung.ratePerS > ratePerS);
-  const limit = next?.verdict === 'fail' ? 'Up to' : 'At least up to';
-  return `${limit} ${formatRate(ratePerS)}, synced writes stay within ${budget}.`;
+  const bound = next?.verdict === 'fail' ? 'up to' : 'at least';
+  return `The disk sustains ${bound} ${formatNumber(ratePerS)} fsyncs/s within the ${limit} limit.`;
 }
 
 function rungTable(rungs: readonly Rung[]): RecipeTable {
   return {
-    title: 'Latency by rate',
-    columns: ['Requested', 'Reached', 'p50', 'p99', 'fdatasync p99', 'Within the budget'],
+    title: 'Write latency by fsync rate',
+    columns: ['Target rate', 'Actual rate', 'p50', 'p99', 'fsync p99', 'Within limit'],
     rows: rungs.map(({ ratePerS, achievedPerS, responseMs, serviceMs, withinBudget, verdict }) => [
       formatRate(ratePerS),
       formatRate(achievedPerS),
@@ -107,7 +107,7 @@ function rungTable(rungs: readonly Rung[]): RecipeTable {
         verdict ?? 'inconclusive'
       ],
     ]),
-    note: 'p50 and p99 start at the scheduled time of the write.',
+    note: 'p50 and p99 include queueing: they are measured from the time at which a write was scheduled.',
   };
 }
 
@@ -120,7 +120,7 @@ function burstSentences({ sustained: found, durationS = 0 }: Probe): string[] {
   if (burst === null) texts.push(`Burst credits did not run out within ${formatSeconds(durationS)}.`);
   else {
     texts.push(
-      `Burst credits ran out after ${formatSeconds(burst.endedAtS)} at ${formatRate(burst.ratePerS)}. Without them the disk reaches ${formatRate(burst.baselineRatePerS)}.`,
+      `Burst credits ran out after ${formatSeconds(burst.endedAtS)} at ${formatRate(burst.ratePerS)}. The baseline rate without credits is ${formatRate(burst.baselineRatePerS)}.`,
     );
   }
   if (exhaustion !== null) {
@@ -134,15 +134,15 @@ function burstSentences({ sustained: found, durationS = 0 }: Probe): string[] {
     texts.push(`${what} changed from ${format(before)} to ${format(after)} after ${formatSeconds(atS)}.`);
   }
   if (others.length > SHOWN_CHANGES) {
-    texts.push(`The stored probe has ${others.length - SHOWN_CHANGES} more changes.`);
+    texts.push(`The JSON result lists ${others.length - SHOWN_CHANGES} more changes.`);
   }
   return texts;
 }
 
 function phasesView(phases: readonly Phase[], { verdict }: Probe): RecipeView {
   const table: RecipeTable = {
-    title: 'During other work on the disk',
-    columns: ['Other work', 'WAL p50', 'WAL p99', 'p99 interval', 'Backend p99', 'Verdict'],
+    title: 'WAL fsync latency with competing I/O',
+    columns: ['Phase', 'fsync p50', 'fsync p99', 'p99 interval', 'Commit p99', 'Verdict'],
     rows: phases.map(({ name, walFsyncMs, p99IntervalMs, backendCommitMs, verdict: phaseVerdict }) => [
       name,
       isMeasured(walFsyncMs) ? formatMs(walFsyncMs.p50) : '–',
@@ -156,11 +156,11 @@ function phasesView(phases: readonly Phase[], { verdict }: Probe): RecipeView {
   if (verdict === 'fail' || harmfulNeighbours(phases).length > 0) return { table };
   const undecided = phases.filter((phase) => phase.verdict !== 'pass');
   if (undecided.length === 0) {
-    return { table, reasons: [{ verdict: 'pass', text: 'WAL syncs were fast enough during all of this other work.' }] };
+    return { table, reasons: [{ verdict: 'pass', text: 'WAL fsync p99 stayed within the limit in every phase.' }] };
   }
   const text = undecided.some(({ beside }) => beside.length === 0)
-    ? 'WAL syncs may be too slow even without other work, so the effect of other work is unknown.'
-    : `WAL syncs may be too slow during this other work: ${undecided.map(({ beside }) => beside.at(-1)).join(', ')}.`;
+    ? 'WAL fsync p99 may exceed the limit even without competing I/O, so the effect of competing I/O is unknown.'
+    : `WAL fsync p99 may exceed the limit with competing I/O from: ${undecided.map(({ beside }) => beside.at(-1)).join(', ')}.`;
   return { table, reasons: [{ verdict: 'inconclusive', text }] };
 }
 
@@ -172,6 +172,8 @@ export function fioText({ fio, recipe, walFsyncMs }: Probe): string | undefined 
   const { ratio, low, high } = fio.p99Ratio;
   const isChance = fio.pairs < MIN_FIO_PAIRS || (low <= 1 && high >= 1);
   const range = `${formatNumber(low)} to ${formatNumber(high)}`;
-  const meaning = isChance ? 'The difference may be chance.' : 'This is more than chance.';
-  return `${measured}. In ${fio.pairs} alternate pairs, the p99 of etcdmark was ${formatNumber(ratio)} times that of fio (${range}). ${meaning}`;
+  const meaning = isChance
+    ? 'The difference is not statistically significant.'
+    : 'The difference is statistically significant.';
+  return `${measured}. In ${fio.pairs} paired runs, etcdmark’s p99 was ${formatNumber(ratio)} times fio’s (${range}). ${meaning}`;
 }

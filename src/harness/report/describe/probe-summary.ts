@@ -34,27 +34,48 @@ export function probeSummary(
 
 /** What to do about a failure has a line of its own. */
 export function nextLines(verdict: Verdict, tested: string | undefined, next: string | undefined): string[] {
-  return (verdict === 'fail' ? [tested, next] : [joined([tested, next], ' ')]).flatMap((line) => line || []);
+  return (verdict === 'pass' ? [joined([tested, next], ' ')] : [tested, next]).flatMap((line) => line || []);
 }
 
-/** `/var/lib/etcd is good for etcd (300 nodes)`. In an assessment, the members can have settled the `verdict`. */
+/** The headline of a probe. An assessment passes its own `verdict`, because the workloads can settle an inconclusive probe. */
 export function probeSentence(probe: Probe, verdict: Verdict = probe.verdict): string {
-  const { path, plan, budget, load } = probe;
+  const { path, load } = probe;
   const [{ id, unit, because }] = checksOf(probe);
-  const isByDefault = verdict !== 'pass' && load?.isDefault === true && unit === 'ms' && id !== 'stall';
-  const conditions = joined([isByDefault && `under ${DEFAULT_LOAD}`, clusterText(probe.cluster)], ', ');
-  const holds = conditions === '' ? '' : ` (${conditions})`;
-  // A looser budget says nothing about etcd's own limit.
-  const isOwnBudget = budget !== undefined && !budget.name.startsWith('etcd');
-  const goal = plan ? 'the plan' : isOwnBudget ? `a budget of ${formatMs(budget.p99Ms)}` : 'etcd';
-  if (verdict === 'pass' && isFioTest(probe))
-    return `${path} passes fio’s test${goal === 'etcd' ? '' : ` for ${goal}`}${holds}`;
-  if (verdict === 'pass') return `${path} ${goal === 'etcd' ? 'is good for' : 'meets'} ${goal}${holds}`;
-  if (verdict === 'fail') return `${path} ${checkNames(id).fault} for ${goal}${holds}`;
-  return `${path} is inconclusive${holds}: ${because}`;
+  const dependsOnDefault = verdict !== 'pass' && load?.isDefault === true && unit === 'ms' && id !== 'stall';
+  const conditions = joined(
+    [clusterText(probe.cluster), dependsOnDefault && DEFAULT_WORKLOAD, verdict === 'pass' && shortProbeText(probe)],
+    '; ',
+  );
+  const scope = conditions === '' ? '' : ` (${conditions})`;
+  const requirements = requirementsText(probe);
+  if (verdict === 'inconclusive') return `${path} is inconclusive: ${because}${scope}`;
+  if (verdict === 'fail') {
+    const { failure } = checkNames(probe.recipe === 'backend' && id === 'wal-fsync' ? 'backend-commit' : id);
+    return `${path} does not meet ${requirements}: ${failure}${scope}`;
+  }
+  if (!isFioTest(probe)) return `${path} meets ${requirements}${scope}`;
+  return `${path} passes the fio test${requirements === ETCD_REQUIREMENTS ? '' : ` with ${requirements}`}${scope}`;
 }
 
-const DEFAULT_LOAD = 'the default load of 200 parallel CI jobs';
+const DEFAULT_WORKLOAD = 'default workload: 200 parallel CI jobs';
+const ETCD_REQUIREMENTS = 'etcd’s disk requirements';
+
+/** A pass against a custom limit says nothing about etcd's own limit, so the headline names the one that applied. */
+function requirementsText({ plan, budget }: Probe): string {
+  if (plan) return 'the plan’s requirements';
+  if (budget === undefined || budget.name.startsWith('etcd')) return ETCD_REQUIREMENTS;
+  return `the custom ${formatMs(budget.p99Ms)} limit`;
+}
+
+/** The default duration of a probe, less a margin for rounding. */
+const MIN_FULL_PROBE_S = 59;
+
+/** A probe shorter than the default can miss stalls and compactions. A recipe with several steps stores the duration of only one. */
+function shortProbeText(probe: Probe): string | undefined {
+  const { durationS = Infinity, ladder, phases } = probe;
+  if (durationS >= MIN_FULL_PROBE_S || isFioTest(probe) || (ladder ?? phases) !== undefined) return undefined;
+  return `provisional: probed for only ${formatSeconds(Math.round(durationS) || durationS)}`;
+}
 
 /** As a line of progress. */
 export function probeLine(probe: Probe): string {
@@ -92,8 +113,8 @@ function rowOf(probe: Probe, check: Check): CheckRow {
   const { id, verdict, measured, needed = 0, unit = 'ms', fromS, toS = 0 } = check;
   const name = id === 'wal-fsync' ? p99Name(probe) : capitalized(checkNames(id).name);
   if (id === 'safety') {
-    const value = { pass: 'no fault seen', fail: 'unsafe', inconclusive: 'unknown' }[verdict];
-    return { mark: verdict, name, value, limit: 'needs durable syncs' };
+    const value = { pass: 'no issues found', fail: 'unsafe', inconclusive: 'unknown' }[verdict];
+    return { mark: verdict, name, value, limit: 'fsync must reach the disk' };
   }
   if (check.row) return { mark: verdict, ...check.row };
   const format = (value: number): string => formatCheck(value, unit);
@@ -131,7 +152,7 @@ export function probeNotes(probe: Probe): Item[] {
   return [
     ...excused.map(({ id, because }): Item => ({
       mark: 'inconclusive',
-      text: `${capitalized(checkNames(id).name)} is over its limit, but inconclusive: ${because}.`,
+      text: `${capitalized(checkNames(id).name)} is over the limit, but the check is inconclusive because ${because}.`,
     })),
     ...worded.map(({ verdict, text }): Item => ({ mark: verdict, text: `${text}.` })),
     ...[recipeView(probe).headline, neighbourText(probe)].flatMap((text) => (text === undefined ? [] : { text })),
@@ -141,7 +162,7 @@ export function probeNotes(probe: Probe): Item[] {
       .map(({ text, title = text, next: own }): Item => ({ mark: 'warning', text: own === next ? title : text })),
     ...[liveEtcdTexts(probe).join('; ')].filter(Boolean).map((text) => ({ text: `${capitalized(text)}.` })),
     ...(leastWriteMs
-      ? [{ text: `With a round trip of ${formatMs(peerRttMs)}, a write takes at least ${formatMs(leastWriteMs)}.` }]
+      ? [{ text: `With a peer RTT of ${formatMs(peerRttMs)}, a write takes at least ${formatMs(leastWriteMs)}.` }]
       : []),
   ];
 }
@@ -150,7 +171,7 @@ export function testedText({ durationS, load, plan, recipe, backendCommitMs, com
   if (durationS === undefined) return undefined;
   const tested = `${recipe === 'fio' ? 'fio ran' : 'Tested'} for ${formatSeconds(Math.round(durationS) || durationS)}`;
   if (load === undefined)
-    return recipe === undefined || recipe === 'fio' ? `${tested}.` : `${tested} with the recipe ${recipe}.`;
+    return recipe === undefined || recipe === 'fio' ? `${tested}.` : `${tested} with the ${recipe} recipe.`;
   const rate = `${formatNumber(load.writesPerS)} writes/s`;
   const burstPerS = load.burstWritesPerS ?? plan?.burstWritesPerS;
   const under =
@@ -158,6 +179,6 @@ export function testedText({ durationS, load, plan, recipe, backendCommitMs, com
       ? `at ${rate}`
       : burstPerS
         ? `with bursts of ${formatNumber(burstPerS)} writes/s`
-        : `under ${load.name} (${rate})`;
-  return `${tested} ${under}${!backendCommitMs ? ', without commits' : compaction ? '' : ', without a compaction'}.`;
+        : `with ${load.name} (${rate})`;
+  return `${tested} ${under}${!backendCommitMs ? ', without backend commits' : compaction ? '' : ', without a compaction'}.`;
 }

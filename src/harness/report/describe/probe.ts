@@ -1,6 +1,6 @@
 /** One disk probe, and the history of its disk. */
 import { probeTimeouts } from '../../assemble/advice.ts';
-import { formatCount, formatInstant, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
+import { countOf, formatCount, formatInstant, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { answer, type Blocks, chart, detail, inShort, line, list, note, paragraph, section, table } from '../blocks.ts';
 import { historyChart } from '../charts/history.ts';
 import type { ResultOf } from '../../results/result.ts';
@@ -21,12 +21,12 @@ export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, detail
   const head = { subject: 'Disk probe', ...probeSummary(probe), partial };
   const isShort = brief === true || summary === true;
   const inFull = (blocks: Blocks): Blocks => (isShort ? detail(blocks) : blocks);
-  const why = section('Why', paragraph(recipeText(probe)), list(probeReasons(probe)), note(probeRemarks(probe)));
+  const why = section('Checks', paragraph(recipeText(probe)), list(probeReasons(probe)), note(probeRemarks(probe)));
   return [
     detail(answer({ ...head, about, startedAt })),
     // Scripts read this line.
     inShort(summary || details ? answer(head) : line(probeVerdictLine(probe))),
-    inFull(capacityFacts(probe)),
+    inFull(section('Disk performance', capacityFacts(probe))),
     isShort &&
       inShort([
         reasons.map(({ text }) => (brief ? line(text) : paragraph(text))),
@@ -36,10 +36,10 @@ export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, detail
     inFull(why),
     settingsSection({ recommendations: probeTimeouts(probe) }),
     historySection(probe, history),
-    inFull(section('Evidence', probeEvidence(probe))),
+    inFull(section('Latency', probeEvidence(probe))),
     runAgain(probe.command, environment, [
       ['Duration', ifKnown(probe.durationS, formatSeconds)],
-      ['Budget', joined([probe.budget?.name, formatMs(budgetOf(probe))], ', ')],
+      ['p99 limit', joined([probe.budget?.name, formatMs(budgetOf(probe))], ', ')],
     ]),
   ];
 }
@@ -60,5 +60,5 @@ export function historySection(probe: Probe, stored: readonly Probe[]): Blocks {
     ]),
   };
   const overTime = chart('history', () => historyChart(rows, budgetOf(probe), probe.path, data), table(data));
-  return section(`History of ${probe.path} (${rows.length})`, overTime);
+  return section(`History of ${probe.path} (${countOf(rows.length, 'probe')})`, overTime);
 }

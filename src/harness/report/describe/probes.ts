@@ -48,12 +48,17 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
   }));
   return [
     head,
-    section('Side by side, best first', options.brief && list(answers), table(rankingTable(disks))),
-    byPercentile('compare-volumes', 'Latency by percentile', 'The latency that is compared with the limit.', latencies),
+    section('Ranking', options.brief && list(answers), table(rankingTable(disks))),
+    byPercentile(
+      'compare-volumes',
+      `${best.recipe === 'backend' ? 'Backend commit' : best.ladder ? 'Write' : 'WAL fsync'} latency by percentile`,
+      '',
+      latencies,
+    ),
     inShort(options.details ? disks.map((probe) => describeProbe(probe, options)) : settings),
     histories,
     section(
-      'Each disk',
+      'Results by disk',
       ...disks.map((probe, i) => folded(nameOf(probe, disks), describeProbe(probe), `p${i + 1}-top`)),
     ),
   ];
@@ -65,7 +70,7 @@ function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text'
   const passed = disks.filter(({ verdict }) => verdict === 'pass').length;
   // The disk whose probe was interrupted may be the best.
   const isChoice = passed > 0 && best.recipe !== 'fio' && !disks.some(({ partial }) => partial);
-  const count = `${passed} of ${disks.length} ${passed === 1 ? 'passes' : 'pass'}`;
+  const count = `${passed} of ${disks.length} ${best.recipe === 'fio' ? 'fio jobs' : 'disks'} passed`;
   const checks = disks.map((probe) => ({
     mark: probe.verdict,
     name: nameOf(probe, disks),
@@ -75,7 +80,9 @@ function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text'
   return {
     // A cross above a good choice would say that there is none.
     verdict: isChoice && passed < disks.length ? undefined : worstVerdict(disks.map(({ verdict }) => verdict)),
-    text: isChoice ? `Use ${nameOf(best, disks)}: ${count}${passed > 1 ? ', and it is the fastest' : ''}` : count,
+    text: isChoice
+      ? `${count}. Recommended: ${nameOf(best, disks)}${passed > 1 ? ' (lowest p99 latency)' : ''}`
+      : count,
     checks,
     notes: perDisk(disks, listCaveats).map((text): Item => ({ mark: 'warning', text })),
     next: [
@@ -120,7 +127,7 @@ export function ranked(probes: readonly Probe[]): Probe[] {
 
 function rankingTable(probes: readonly Probe[]): DataTable {
   return {
-    columns: ['Path', 'Fsync p99', 'Commit p99', 'Longest', 'IOPS', 'Free', 'Filesystem', 'Device'],
+    columns: ['Path', 'fsync p99', 'Commit p99', 'Max stall', 'IOPS', 'Free', 'Filesystem', 'Device'],
     rows: probes.map((probe, i) => {
       const { volume, traits, backendCommitMs } = probe;
       return [

@@ -225,8 +225,8 @@ const ProbedDatabaseSchema = storedObject({
 
 /** What every result has beside its verdict, unless an early release stored it. */
 export const ANSWER = {
-  text: z.string().describe('The answer in words.').optional(),
-  reason: z.string().describe('ok, or a code for what decided.').optional(),
+  text: z.string().describe('The headline of the result.').optional(),
+  reason: z.string().describe('ok, or a code for the reason behind the verdict.').optional(),
 };
 
 export const PROBE_SCHEMA_VERSION = 1;
