@@ -14,18 +14,18 @@ const OCP_MEASURED =
   'etcd-perf on EBS and on an instance store, undated: https://github.com/mtulio/mtulio.labs/blob/fab50d1e98e8/docs/playbooks/openshift/ocp-aws-disk-ephemeral.md';
 const SAVED_MEASURED =
   'fio on gp3 and io2, showing a one-second burst allowance, 2020: https://github.com/miztiik/ebs-gp3-perf/tree/586f626d7330/fio_results';
-/** Each run of SAVED_MEASURED did 0.99 s of work beyond its limit, as did a gp3 of 3,000 IOPS in bitofsky/aws-ebs-benchmark (2021). */
+/** Every run in `SAVED_MEASURED` exceeded its limit by 0.99 s of I/O, as did a 3,000 IOPS gp3 in bitofsky/aws-ebs-benchmark (2021). */
 const EBS_SAVED_S = 1;
-/** When the sources that have no date were read. */
+/** The access date of undated sources. */
 const READ = '2026-12';
 const MIB = 1 << 20;
 const GP2_MOST_GIB = 16_384;
 const GP2_CREDITS = 5_400_000;
 const GP2_WRITE_BYTES = 256 * 1024;
-/** The note of a model whose latencies come from the provider's promise. */
+/** The note for models whose latencies are only claimed by the provider. */
 const PROMISE = 'Latencies are based on the provider’s claims. Probe the volume to verify them.';
 
-/** A name for many products says nothing certain about one of them. */
+/** Marks a model that covers a whole product class, and so cannot give a verdict on one product. */
 function ofClass(spread = 'performance varies by product'): Pick<DiskModel, 'objection'> {
   return { objection: { verdict: 'inconclusive', text: `${spread}, so probe the actual drive` } };
 }
@@ -34,8 +34,8 @@ function ofClass(spread = 'performance varies by product'): Pick<DiskModel, 'obj
 const WRITES_PER_SYNC = 2.13;
 
 /**
- * The baseline is 3 IOPS per GiB, at least 100. A smaller volume than 1,000 GiB reaches 3,000 IOPS until its 5.4 million
- * credits are used up. Credits come back at the baseline rate. One write has at most 256 KiB, which limits the throughput as well.
+ * gp2 has a baseline of 3 IOPS per GiB, and at least 100. Volumes below 1,000 GiB burst to 3,000 IOPS until their 5.4 million credits run
+ * out. Credits refill at the baseline rate. The maximum I/O size of 256 KiB also limits throughput.
  */
 function gp2(sizeGiB: number): DiskModel {
   const baseline = Math.min(16_000, Math.max(100, 3 * sizeGiB));
@@ -66,7 +66,7 @@ function gp2(sizeGiB: number): DiskModel {
   };
 }
 
-/** A name that leaves them open means 3,000 IOPS or, where speed follows size, 100 GiB. */
+/** Applies the defaults for what a name omits: 3,000 IOPS, or 100 GiB if performance depends on size. */
 function namedVolume(type: VolumeType, given: Partial<Volume> = {}): Volume {
   return sizedVolume(type, { sizeGiB: 100, iops: 3000, mibPerS: 0 }, given);
 }
@@ -142,7 +142,7 @@ const AWS_MODELS: readonly DiskModel[] = [
   INSTANCE_STORE,
 ];
 
-// Google's Persistent Disk and Hyperdisk, and Azure's managed disks: limits as published, latencies as promised
+// Google Persistent Disk and Hyperdisk, and Azure managed disks: published limits, and latencies as claimed by the provider
 
 const GOOGLE = VOLUME_TYPES['pd-ssd'].source;
 const AZURE_TYPES = VOLUME_TYPES['azure-premium-v2'].source;
@@ -173,7 +173,7 @@ interface PremiumSize {
   readonly megabytesPerS: number;
 }
 
-/** A full bucket lasts for a burst of 30 minutes. IOPS and bandwidth have one bucket each. */
+/** Full credits allow a 30-minute burst. IOPS and throughput have separate buckets. */
 function azurePremium({ name, baseline, megabytesPerS }: PremiumSize): DiskModel {
   const burstS = 1800;
   return {
@@ -244,7 +244,7 @@ const AZURE_MODELS: readonly DiskModel[] = [
   },
 ];
 
-// Disks that one can buy, and storage built on them
+// Physical drives and network storage
 
 const local = { asOf: '2026-01', writesPerSync: WRITES_PER_SYNC, limits: [] } as const;
 
@@ -291,7 +291,7 @@ const unsourced = {
   note: 'These figures have no published source. Probe the disk to verify them.',
 } as const;
 
-/** Neither listed nor recommended, but their names work. */
+/** Models that can be selected by name, but are never listed or recommended. */
 const UNLISTED: readonly DiskModel[] = [
   { ...persistentDisk('hyperdisk-balanced', 'Hyperdisk Balanced', 3000, 140 * MIB), ...unsourced },
   {
@@ -386,7 +386,10 @@ function orderedModel(text: string): DiskModel | undefined {
   return { ...modelOf(namedVolume(type, given)), name: volumeName(kind, type, telling(type, given)) };
 }
 
-/** Any other model takes a size, which does not change its speed. It also takes IOPS and throughput, unless it is sold in fixed tiers. */
+/**
+ * Applies a name's details to any other model. Size does not affect performance. IOPS and throughput can be set unless the disk is sold in
+ * fixed tiers.
+ */
 function withStatedLimits(kind: string, details: readonly string[]): DiskModel | undefined {
   const model = namedModel(kind);
   const { given } = productOf(['', ...details].join(':'));
@@ -407,7 +410,7 @@ function withStatedLimits(kind: string, details: readonly string[]): DiskModel |
   };
 }
 
-/** The name of a model has only what makes it faster or slower than the usual one: `gp3:100GiB:3000iops` is `gp3`. */
+/** Keeps only the values that make performance differ from the default, so that `gp3:100GiB:3000iops` is named `gp3`. */
 function telling(type: VolumeType, given: Partial<Volume>): Partial<Volume> {
   const [usual, volume] = [namedVolume(type), namedVolume(type, given)];
   if (type.perGiB !== undefined) return volume.sizeGiB === usual.sizeGiB ? {} : { sizeGiB: volume.sizeGiB };

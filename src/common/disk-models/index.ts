@@ -1,10 +1,10 @@
 /**
- * Disk models: they simulate how long an fdatasync takes on a given volume.
+ * Disk models simulate the fdatasync latency of a given volume.
  *
  *   const disk = modelledDisk(nodeDisk(), { model: findDiskModel('gp3'), nowMs, random: seededRandom(1) });
  *
- * `modelledVolume` computes the delay of each sync, `modelledDisk` slows a real disk down to it. A model has a date, sources
- * and a confidence. At low confidence its latencies are promises of the provider: call the results a plan, not a measurement.
+ * `modelledVolume` computes the latency of each fsync, and `modelledDisk` slows a real disk down to match. Every model has a date, sources
+ * and a confidence. Low-confidence latencies are provider claims, so present their results as estimates.
  */
 export { flatLimit, type DiskModel, type LatencyModel, type LimitModel, type QuantilePoint } from './model.ts';
 export { DISK_MODELS, findDiskModel, isUnlisted } from './catalogue.ts';

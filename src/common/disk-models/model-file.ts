@@ -1,4 +1,4 @@
-/** Reads the disk model that a flag names: one from the catalogue, or a file that `probe --save-model` wrote. */
+/** Loads a disk model from the catalog, or from a file written by `probe --save-model`. */
 import { z } from 'zod';
 import { definedOf } from '../base/defined.ts';
 import { errorMessage, UsageError } from '../base/errors.ts';
@@ -57,7 +57,7 @@ export function serializeModel({ savedS: _savedS, ...model }: DiskModel): string
   return JSON.stringify({ schemaVersion: DISK_MODEL_VERSION, kind: 'disk-model', ...model }, null, 1) + '\n';
 }
 
-/** Reads the content of a model file. `name` is the file's name in errors. Throws UsageError. */
+/** Parses a model file. `name` identifies the file in errors. Throws UsageError. */
 export function parseModel(text: string, name: string): DiskModel {
   if (text.includes('\0')) throw new UsageError(`${name} is not UTF-8: save it as UTF-8`);
   let value: unknown;
@@ -80,12 +80,12 @@ export function parseModel(text: string, name: string): DiskModel {
 
 const THROUGHPUT = /:[\d\s.,]+[a-z]*\s*\/\s*s(ec)?\s*(?=:|$)/gi;
 
-/** A text with the ending .json or a slash, other than that of `:125MiB/s`, names a file. Any other names a model of the catalogue. */
+/** A value is a file path if it ends in .json or contains a slash outside a throughput such as `:125MiB/s`. */
 export function isModelFile(text: string): boolean {
   return text.replace(THROUGHPUT, '').includes('/') || text.endsWith('.json');
 }
 
-/** `readText` reads a file. Throws UsageError. */
+/** Loads a model by name or file path. Throws UsageError. */
 export function readDiskModel(text: string, readText: (path: string) => string): DiskModel {
   if (!isModelFile(text)) return findDiskModel(text);
   let content: string;

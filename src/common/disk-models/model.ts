@@ -1,20 +1,20 @@
 /**
- * A disk model as data.
+ * A disk model.
  *
- * One fdatasync of a growing file costs `writesPerSync` device writes. It waits until every limit admits them. Then it takes a
- * latency drawn from the distribution for the current rate, plus the time to transfer the bytes beyond 8 KB. During an episode
- * the latency is multiplied by a factor. A stall or a neighbour holds the sync back before all that.
+ * One fdatasync of a growing file costs `writesPerSync` device writes, and waits until every limit admits them. Its latency is then drawn
+ * from the distribution for the current rate, plus the transfer time for bytes beyond 8 KB. A slow episode multiplies the latency by a
+ * factor. Stalls and competing I/O delay the start of the call.
  */
 export interface DiskModel {
   /** The value of `--disk-model`. */
   readonly name: string;
   readonly title: string;
-  /** The date of the limits, because providers change them. */
+  /** The date of the published limits, which providers change over time. */
   readonly asOf: string;
   readonly sources: readonly string[];
   /**
-   * The source of the latencies: this very volume (`measured`), several published measurements (`high`), one or two of them
-   * (`medium`), or only a promise of the provider (`low`).
+   * Where the latencies come from: a probe of this volume (`measured`), several published measurements (`high`), one or two (`medium`), or
+   * only the provider's claims (`low`).
    */
   readonly confidence: 'measured' | 'high' | 'medium' | 'low';
   readonly note?: string;
@@ -23,26 +23,26 @@ export interface DiskModel {
   readonly bytesPerS: number;
   readonly latency: LatencyModel;
   readonly limits: readonly LimitModel[];
-  /** The seconds of unused IOPS and throughput that the volume saves up; absent if unknown. Only a plan reads it, so files do not have it. */
+  /** The burst allowance in seconds of unused IOPS and throughput; absent if unknown. Only plans use it, so model files omit it. */
   readonly savedS?: number;
   readonly episodes?: EpisodeModel;
-  /** The volume stands still once in every period. */
+  /** The volume stalls once per period. */
   readonly stalls?: { readonly everyS: number; readonly lengthMs: number };
-  /** Why the probe could not say Yes for etcd. The latencies of the WAL need not show it, as with slow commits. */
+  /** Why the disk cannot pass. WAL latencies alone may not show the problem, as with slow backend commits. */
   readonly objection?: {
     readonly verdict: 'fail' | 'inconclusive';
-    /** A clause. */
+    /** A lower-case clause without a period. */
     readonly text: string;
-    /** The profile under which it was found. */
+    /** The workload that revealed the problem. */
     readonly profile?: string | undefined;
   };
-  /** What a probe found beside the latencies. `sizeBytes` is the room for etcd, and `probedFor` the minimum of its plan. */
+  /** Other probe results. `sizeBytes` is the space available to etcd, and `probedFor` is the minimum of the plan that the probe used. */
   readonly volume?: {
     readonly sizeBytes?: number | undefined;
     readonly iops?: number | undefined;
     readonly probedFor?: { readonly iops: number; readonly mibPerS: number } | undefined;
   };
-  /** Other work that shares the limits. It belongs to a run, so files do not have it. */
+  /** Competing I/O that shares the limits. It is set per run, so model files omit it. */
   readonly neighbour?: { readonly stepBytes: number; readonly syncEvery: number; readonly stepsPerS: number };
 }
 
@@ -56,14 +56,14 @@ export interface LognormalLatency {
   readonly outliers: { readonly share: number; readonly fromMs: number; readonly toMs: number };
 }
 
-/** Measured quantiles, one table for each rate, in rising order. The lowest rate not below the current one is used. */
+/** Measured quantiles, with one table per rate in ascending order. The first table at or above the current rate applies. */
 interface MeasuredLatencies {
   readonly kind: 'measured';
   readonly tables: readonly { readonly ratePerS: number; readonly quantiles: readonly QuantilePoint[] }[];
 }
 
 export interface QuantilePoint {
-  /** Rises from 0 to 1 in a table. */
+  /** The quantile, ascending from 0 to 1 within a table. */
   readonly q: number;
   readonly us: number;
 }
@@ -93,7 +93,7 @@ export const lognormal = (
   toMs: number,
 ): LognormalLatency => ({ kind: 'lognormal', medianUs, sigma, outliers: { share, fromMs, toMs } });
 
-/** A limit without credits. */
+/** Creates a limit without burst credits. */
 export function flatLimit(unit: LimitModel['unit'], perS: number): LimitModel {
   return { unit, baselinePerS: perS, burstPerS: perS, credits: 0 };
 }

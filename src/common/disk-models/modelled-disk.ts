@@ -1,9 +1,8 @@
 /**
- * A real disk that is slowed down to a disk model, to test a cluster on a volume that does not exist yet.
+ * Slows a real disk down to match a disk model, so that a cluster can be tested on a volume that does not exist yet.
  *
- * Every write and sync goes to the real disk, so durability is unchanged. A sync then waits until the time that the model
- * says. It blocks its thread, as fdatasync does, so use it on the thread that writes the WAL. A real sync may take longer than
- * the model says; `fidelity` counts those.
+ * Every write and fsync reaches the real disk, so durability is unchanged. An fsync then blocks its thread until the modeled latency has
+ * passed, so use this on the thread that writes the WAL. `fidelity` counts the fsyncs that were slower than the model.
  */
 import type { Disk, DiskFile } from '../base/disk.ts';
 import type { Random } from '../base/random.ts';
@@ -14,7 +13,7 @@ export interface ModelledDiskOptions {
   readonly model: DiskModel;
   readonly nowMs: () => number;
   readonly random: Random;
-  /** For tests. The default really sleeps. */
+  /** Replaces the real sleep in tests. */
   readonly sleeper?: Sleeper;
 }
 
@@ -65,14 +64,14 @@ interface Sleeper {
   sleepUntil(untilMs: number): void;
 }
 
-/** The planned time to spin at the end of each wait. */
+/** The intended busy-wait time at the end of each sleep. */
 const SPIN_MS = 0.015;
 /**
  * The sleeper learns the oversleep that 30% of its waits stay below. A higher share would include waits of a preempted thread,
  * which say nothing about the timer, and the thread would then wake too early and spin on a busy machine.
  */
 const SHARE_BELOW = 0.3;
-/** How much one wait changes the learned oversleep. */
+/** The adjustment to the oversleep estimate after each sleep. */
 const STEP_MS = 0.002;
 
 function sleeper(nowMs: () => number): Sleeper {

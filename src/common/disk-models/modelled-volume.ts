@@ -5,7 +5,7 @@ import type { DiskModel, LatencyModel, LimitModel, LognormalLatency, QuantilePoi
 
 export interface ModelledVolume {
   readonly model: DiskModel;
-  /** How long a sync takes that starts at `nowMs` with `bytes` written since the last one. `nowMs` must not decrease. */
+  /** Returns the latency of an fsync that starts at `nowMs`, with `bytes` written since the previous one. `nowMs` must not decrease. */
   nextSyncDelayMs(nowMs: number, bytes: number, random: Random): number;
   /** The credits left in each limit that has credits. */
   credits(): number[];
@@ -50,10 +50,10 @@ export function modelledVolume(model: DiskModel): ModelledVolume {
 
 /** Charges every limit, and returns when all have admitted the request. */
 type Admit = (nowMs: number, cost: Readonly<Record<LimitModel['unit'], number>>) => number;
-/** When a sync that is due at `nowMs` can begin. */
+/** Returns the earliest start time of an fsync that is due at `nowMs`. */
 type Obstacle = (nowMs: number, random: Random) => number;
 
-/** Each volume has its own phase, so that the members of a cluster do not stall in step. */
+/** Each volume has a random phase, so that the members of a cluster do not stall at the same time. */
 function stallEnd({ stalls }: DiskModel): Obstacle {
   if (stalls === undefined) return (nowMs) => nowMs;
   const periodMs = stalls.everyS * 1000;
@@ -65,14 +65,14 @@ function stallEnd({ stalls }: DiskModel): Obstacle {
   };
 }
 
-/** Source: Amazon EBS user guide, "I/O characteristics": the most that counts as one I/O on an SSD volume. */
+/** The largest request that counts as one I/O on an SSD volume. Source: Amazon EBS user guide, "I/O characteristics". */
 const LARGEST_IO_BYTES = 256 * 1024;
-/** Lets the members start. Source: assumed; it ends within their warm-up. */
+/** Delays competing I/O so that the members can start. Assumed to end within their warm-up. */
 const NEIGHBOUR_AFTER_MS = 3000;
 
 /**
- * The neighbour's writes reach the volume when it syncs them, all at once, and the volume serves requests in the order of their arrival.
- * A neighbour that falls behind goes on as fast as the limits allow.
+ * Competing writes reach the volume in one batch when they are synced, and the volume serves requests in arrival order. A writer that
+ * falls behind continues as fast as the limits allow.
  */
 function neighbourEnd({ neighbour, bytesPerS }: DiskModel, admit: Admit): Obstacle {
   if (neighbour === undefined) return (nowMs) => nowMs;
@@ -91,7 +91,7 @@ function neighbourEnd({ neighbour, bytesPerS }: DiskModel, admit: Admit): Obstac
   };
 }
 
-/** The factor of the latency at a given time. Gaps and lengths of episodes are exponential with the model's means. */
+/** Returns the latency multiplier at a given time. Episode gaps and lengths are exponentially distributed with the model's means. */
 function episodeFactor({ episodes }: DiskModel): (nowMs: number, random: Random) => number {
   if (episodes === undefined) return () => 1;
   let inside = false;
@@ -120,7 +120,7 @@ function drawLognormal({ medianUs, sigma, outliers }: LognormalLatency, random: 
   return medianUs * Math.exp(sigma * normalQuantile(Math.max(random.float(), 1e-12)));
 }
 
-/** A quantile of the latencies of a quiet volume, without waits for its limits. */
+/** Returns a latency quantile of the idle volume, excluding throttling. */
 export function modelQuantileMs({ latency }: DiskModel, q: number): number {
   if (latency.kind === 'measured') return quantileAt(latency.tables[0]?.quantiles ?? [], q) / 1000;
   const { medianUs, sigma, outliers } = latency;
@@ -161,7 +161,7 @@ const TOLERANCE_MS = 10;
 export function tokenBucket({ baselinePerS, burstPerS, credits: capacity }: LimitModel): TokenBucket {
   let credits = capacity;
   let filledMs: number | undefined;
-  /** When the next tokens are due at exactly the burst rate. */
+  /** The time at which the next tokens are due at exactly the burst rate. */
   let dueMs = -Infinity;
   return {
     get credits() {

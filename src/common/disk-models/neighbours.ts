@@ -1,12 +1,12 @@
 /**
- * Loads of other programs on a node with etcd:
+ * Competing I/O from other processes on an etcd node:
  *
- * - image-pull: large buffered writes with a sync after each layer, like a container runtime that unpacks an image;
- * - log-writer: small buffered appends with few syncs;
- * - snapshot-read: reads a large file from start to end, like sending a snapshot to a member;
+ * - image-pull: large buffered writes with an fsync after each layer, like a container runtime unpacking an image;
+ * - log-writer: small buffered appends with infrequent fsyncs;
+ * - snapshot-read: a sequential read of a large file, like sending a snapshot to a member;
  * - defragmentation: copies a database to a new file and syncs it, like `etcdctl defrag`.
  *
- * The sizes and rates are assumed from the defaults of these programs.
+ * Sizes and rates are assumed from the defaults of these programs.
  */
 import { UsageError } from '../base/errors.ts';
 import { type DiskModel, INSTANT_BYTES_PER_S } from './model.ts';

@@ -1,4 +1,4 @@
-/** What each provider offers for etcd: its disks, their list prices, and machines with the disk speed that they sustain without credits. */
+/** Each provider's disks, list prices and instance types, with the disk performance that the instances sustain without burst credits. */
 import type { PriceList, Volume } from './volume-types.ts';
 import { productOf } from './volume-names.ts';
 import { AWS_PRICES, MIB_PER_MB, MIB_PER_UNIT, roundedUp } from './volume-types.ts';
@@ -18,12 +18,12 @@ interface Instance extends Machine {
 
 interface Provider {
   readonly title: string;
-  /** The start of the names of its disks. */
+  /** Matches the names of the provider's disks. */
   readonly pattern: RegExp;
-  /** The choice of --provider. */
+  /** The disks that --provider compares. */
   readonly disks: readonly string[];
   readonly prices: PriceList;
-  /** Each from its smallest type up. */
+  /** Instance families, each sorted from the smallest type up. */
   readonly families: readonly (readonly Instance[])[];
   /** Replaces `families` for a disk that has other limits, or that those families cannot attach. */
   readonly familiesWith?: ReadonlyMap<string, Provider['families']>;
@@ -32,7 +32,7 @@ interface Provider {
 
 type Row = readonly [size: string | number, cpus: number, iops: number, throughput: number];
 
-/** All these types have 4 GiB for each CPU. */
+/** Builds an instance family. All listed types have 4 GiB of memory per vCPU. */
 function family(
   nameOf: (size: Row[0]) => string,
   mibPerUnit: number,
@@ -111,19 +111,19 @@ export const PROVIDERS: Readonly<Record<ProviderName, Provider>> = {
   metal: { title: 'bare metal', pattern: /^(nvme-|sata-|hdd)/, disks: ['nvme-plp'], prices: NO_PRICES, families: [] },
 };
 
-/** Undefined unless all these disks come from one provider. */
+/** Returns the provider that offers all of these disks, if there is one. */
 export function providerOf(diskNames: readonly string[]): ProviderName | undefined {
   if (diskNames.length === 0) return undefined;
   return PROVIDER_NAMES.find((provider) => diskNames.every((name) => PROVIDERS[provider].pattern.test(name)));
 }
 
-/** In the unit in which this disk is sold, and rounded up, so that whoever types it orders no less. */
+/** Formats a throughput in the unit that the provider sells, rounded up so that an order is never too small. */
 export function throughputText(diskName: string, mibPerS: number): string {
   const unit = providerOf([productOf(diskName).product]) === 'azure' ? 'MB/s' : 'MiB/s';
   return `${roundedUp(mibPerS / MIB_PER_UNIT[unit]).toLocaleString('en')} ${unit}`;
 }
 
-/** The smallest type of each family that has all of this with that disk, the smaller one first. Without a disk, the lower limits hold. */
+/** Returns the smallest sufficient instance type of each family, sorted by size. Without a disk name, the lower limits apply. */
 export function machinesFor(provider: ProviderName, need: Machine, diskName = ''): Instance[] {
   const keys = ['cpus', 'memoryBytes', 'iops', 'mibPerS'] as const;
   const { families, familiesWith } = PROVIDERS[provider];
@@ -135,7 +135,7 @@ export function machinesFor(provider: ProviderName, need: Machine, diskName = ''
 /** Providers bill a month as 730 hours. */
 const HOURS_PER_MONTH = 730;
 
-/** Null if the list has no price for this family. */
+/** Returns null if the price list does not cover this family. */
 export function instancePricePerMonth({ family, cpus }: Instance, { perCpuHour }: PriceList): number | null {
   const price = perCpuHour?.[family];
   return price === undefined ? null : price * cpus * HOURS_PER_MONTH;

@@ -1,4 +1,4 @@
-/** Names of volumes, such as `gp3:100GiB:6000iops:250MiB/s`: what they say, and whether a provider would create that. */
+/** Parses and formats volume names such as `gp3:100GiB:6000iops:250MiB/s`, and validates them against the provider's rules. */
 import { definedOf } from '../base/defined.ts';
 import { UsageError } from '../base/errors.ts';
 import { BYTES_PER_S, COUNT, parseQuantity, SIZE_BYTES, type Dimension } from '../base/units.ts';
@@ -17,7 +17,7 @@ const IOPS: Dimension = {
   factorOf: (unit) => (unit.endsWith('iops') ? COUNT.factorOf(unit.slice(0, -'iops'.length).trim()) : undefined),
 };
 
-/** Models that are sold in one size. Sources: as for their models. */
+/** Sizes of fixed-size disks. The sources are those of their models. */
 const SIZES_GIB = new Map(
   Object.entries({
     'azure-p4': 32,
@@ -31,7 +31,7 @@ const SIZES_GIB = new Map(
   }),
 );
 
-/** What is ordered under a name, and what the name says about it. */
+/** Parses a volume name into its product and the values that it specifies. */
 export function productOf(text: string): { product: string; type: VolumeType | undefined; given: Partial<Volume> } {
   const [name = '', ...details] = text.split(':');
   const product = name.trim().toLowerCase().replace('gp3-busy', 'gp3');
@@ -53,17 +53,17 @@ function soldMiBPerS(mibPerS: number, type: VolumeType | undefined): number {
   return Math.round(mibPerS / MIB_PER_UNIT[unit]) * MIB_PER_UNIT[unit];
 }
 
-/** The name that says this much about a volume. */
+/** Formats a volume name from the given values. */
 export function volumeName(product: string, { unit }: VolumeType, { sizeGiB, iops, mibPerS }: Partial<Volume>): string {
   const throughput = mibPerS && `${mibPerS / MIB_PER_UNIT[unit]}${unit}`;
   return [product, sizeGiB && `${sizeGiB}GiB`, iops && `${iops}iops`, throughput].filter(Boolean).join(':');
 }
 
-/** Throws UsageError, with the nearest name that can be created. */
+/** Throws UsageError if the provider would reject the volume. The message suggests the closest valid name. */
 export function assertCreatable(product: string, type: VolumeType, given: Partial<Volume>, text: string): void {
   const rule = brokenRule(type, given);
   if (rule === undefined) return;
-  // As a need, each figure may be raised to fit the others.
+  // Treat the values as minimums, so that each can be raised to fit the others.
   const { sizeGiB, iops, mibPerS } = sizedVolume(type, { sizeGiB: 0, iops: 0, mibPerS: 0, ...given });
   const nearest = type.perGiB
     ? { sizeGiB }
@@ -77,7 +77,7 @@ export function assertCreatable(product: string, type: VolumeType, given: Partia
   );
 }
 
-/** What the type asks for and `given` lacks, as a predicate. */
+/** Describes the provider's rule that `given` violates, as a predicate whose subject is the product. */
 function brokenRule(type: VolumeType, given: Partial<Volume>): string | undefined {
   const { base, least, most, ratios, unit } = type;
   const { sizeGiB, iops, mibPerS } = given;

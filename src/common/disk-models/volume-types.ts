@@ -1,4 +1,4 @@
-/** How providers sell volumes: limits and list prices as data, and the smallest volume of a type that meets a need. */
+/** Limits and list prices of cloud volume types, and the smallest volume that meets a requirement. */
 
 export interface Volume {
   readonly sizeGiB: number;
@@ -10,19 +10,19 @@ export type Speed = Omit<Volume, 'sizeGiB'>;
 
 export interface VolumeType {
   readonly source: string;
-  /** Throughput is sold in whole numbers of this. */
+  /** The unit in which throughput is provisioned, in whole numbers. */
   readonly unit: keyof typeof MIB_PER_UNIT;
-  /** What every volume has, at no extra charge. Without a base throughput, throughput comes with the IOPS. */
+  /** The performance included at no extra charge. If the base throughput is 0, throughput scales with IOPS. */
   readonly base: Speed;
   readonly least: Omit<Volume, 'mibPerS'>;
   readonly most: Volume;
-  /** What each GiB adds to the base, if speed follows size. */
+  /** The performance added per GiB, for types whose performance depends on size. */
   readonly perGiB?: Speed;
-  /** How much can be ordered beyond the base, if speed is ordered apart from size. */
+  /** The maximum provisioning ratios, for types whose performance is provisioned separately from size. */
   readonly ratios?: { readonly iopsPerGiB: number; readonly mibPerSPerIops: number };
-  /** Above this throughput, each of the IOPS brings less. */
+  /** A lower throughput-to-IOPS ratio that applies above this throughput. */
   readonly slowerAbove?: { readonly mibPerS: number; readonly mibPerSPerIops: number };
-  /** What its provider designs it for. */
+  /** The provider's design durability. */
   readonly durabilityPercent?: number;
 }
 
@@ -90,13 +90,13 @@ export const VOLUME_TYPES = {
   },
 } as const satisfies Record<string, VolumeType>;
 
-/** By the month. IOPS and throughput are charged above the base of the type. */
+/** Monthly prices. IOPS and throughput are charged only above the type's base performance. */
 export interface Price {
   readonly perVolume?: number | undefined;
   readonly perGiB?: number | undefined;
   readonly perIops?: number | undefined;
   readonly perMiBPerS?: number | undefined;
-  /** The IOPS beyond each of these rising marks have a price of their own. */
+  /** Price tiers for IOPS, in ascending order. */
   readonly tiers?: readonly { readonly aboveIops: number; readonly perIops: number }[];
 }
 
@@ -136,13 +136,13 @@ export const AWS_PRICES: PriceList = {
   },
 };
 
-/** Products such as 0.28 × 25 miss their whole number in floating point. */
+/** Tolerance for floating-point error in products such as 0.28 × 25. */
 const NOISE = 1e-9;
 export const roundedUp = (value: number): number => Math.ceil(value - NOISE);
 const roundedDown = (value: number): number => Math.floor(value + NOISE);
 const within = (value: number, least: number, most: number): number => Math.max(least, Math.min(most, value));
 
-/** For a type whose speed is ordered apart from its size. */
+/** Returns the IOPS needed for a throughput, on a type whose performance is provisioned separately from size. */
 function iopsForThroughput({ ratios, slowerAbove }: VolumeType, mibPerS: number): number {
   const { mibPerSPerIops } = slowerAbove !== undefined && mibPerS > slowerAbove.mibPerS ? slowerAbove : ratios!;
   return roundedUp(mibPerS / mibPerSPerIops);
@@ -154,8 +154,8 @@ function throughputOfIops({ ratios, slowerAbove }: VolumeType, iops: number): nu
 }
 
 /**
- * The smallest volume that the provider accepts and that meets the need, or comes nearest to it. What `given` names replaces the need,
- * and stays as it is if it can be ordered. A speed that follows from the size or the IOPS is only reached.
+ * Returns the smallest valid volume that meets `need`, or the closest one. Values in `given` override `need`, and are kept if the provider
+ * accepts them. Performance that derives from size or IOPS may exceed the requested value.
  */
 export function sizedVolume(type: VolumeType, need: Volume, given: Partial<Volume> = {}): Volume {
   const { base, least, most, perGiB, ratios } = type;
@@ -185,7 +185,7 @@ export function sizedVolume(type: VolumeType, need: Volume, given: Partial<Volum
   return { sizeGiB, iops, mibPerS: base.mibPerS === 0 ? possibleMiBPerS : Math.min(wantedMiBPerS, possibleMiBPerS) };
 }
 
-/** The cheapest volume of a type that has what `given` names: for gp3, 3,000 IOPS and 125 MiB/s. */
+/** Returns the cheapest volume with the values in `given`. For gp3 without any, that is 3,000 IOPS and 125 MiB/s. */
 export function smallestVolume(type: VolumeType, given: Partial<Volume> = {}): Volume {
   return sizedVolume(type, { sizeGiB: 0, iops: 0, mibPerS: 0 }, given);
 }

@@ -1,10 +1,10 @@
 /**
- * Makes a disk model from a probe, for `--disk-model`.
+ * Builds a disk model for `--disk-model` from a probe.
  *
- * The model has the latencies of the syncs alone, without waiting, because a simulated disk has its own queue. From a `ladder` it
- * gets a table for each rate within the budget, and the highest rate that the volume reached. From a `sustained` probe it gets the
- * burst credits, and the latencies before they ran out. The default probe adds the throughput. Its latencies were measured beside the
- * database's commits, which a model does not simulate. Stalls come by the clock, so they are taken out of the tables.
+ * The model holds fsync latencies without queueing, because a simulated disk has its own queue. A `ladder` probe provides a table for each
+ * rate within the limit, and the maximum rate. A `sustained` probe provides the burst credits, and the latencies before they ran out. The
+ * default probe adds throughput; its latencies include the effect of backend commits, which a model does not simulate. Stalls are
+ * simulated on a timer, so they are removed from the tables.
  */
 import { definedOf } from '../../common/base/defined.ts';
 import { OperationError } from '../../common/base/errors.ts';
@@ -21,7 +21,7 @@ const LEVELS = [
   0.99, 0.9925, 0.995, 0.9975, 0.999, 0.9995, 0.9999,
 ];
 
-/** The model gets the given name. Throws OperationError if the probe did not measure the WAL. */
+/** Throws OperationError if the probe did not measure the WAL. */
 export function modelFromProbe(probe: Probe, name: string): DiskModel {
   if (!isMeasured(probe.walFsyncMs) || probe.durationS === undefined || probe.durationS === 0) {
     throw new OperationError(
@@ -60,26 +60,29 @@ export function modelFromProbe(probe: Probe, name: string): DiskModel {
     volume: definedOf({
       sizeBytes: probe.database?.roomBytes ?? probe.volume.freeBytes ?? undefined,
       iops: probe.traits?.iops,
-      // Without the traits, the probe was cut short or spared a running etcd.
+      // A probe without `traits` was interrupted, or was rate-limited to protect a running etcd.
       probedFor: probe.traits && probe.plan && leastSpeed(probe.plan, { savedS: MOST_SAVED_S }),
     }),
   };
 }
 
-/** More frequent ones decide the p99, so the table must have them. */
+/** Stalls that are more frequent than this affect the p99, so they must stay in the latency table. */
 const MOST_STALL_SHARE = 0.01;
 
-/** The longest stall and those of its order, with their share of the syncs. One that came once is taken to come once in every such time. */
+/**
+ * Models the stalls that last at least half as long as the longest, and returns their share of all fsyncs. A single stall is assumed to
+ * recur once per probe duration.
+ */
 function stallsOf({ stalls, walFsyncMs }: Probe, durationS: number): Pick<DiskModel, 'stalls'> & { share: number } {
   const { longest = [], count = 0 } = stalls ?? {};
   const lengthMs = Math.max(...longest.map(({ durationMs }) => durationMs));
   const major = longest.filter(({ durationMs }) => durationMs >= lengthMs / 2);
-  // The list of the longest may be cut off.
+  // The list of the longest stalls may be truncated.
   const seen = major.length === longest.length ? count : major.length;
   const share = seen / walFsyncMs.count;
   if (seen === 0 || share > MOST_STALL_SHARE) return { share: 0 };
   const gapS = seen === 1 ? durationS : (major.at(-1)!.atS - major[0]!.atS) / (seen - 1);
-  // Stalls that came in one cluster have short gaps, but no short period.
+  // Clustered stalls have short gaps, which must not be mistaken for a short period.
   return { stalls: { everyS: Math.max(gapS, durationS / (seen + 1)), lengthMs }, share };
 }
 
@@ -97,7 +100,7 @@ function burstLimit({ sustained }: Probe, writesPerSync: number): LimitModel[] {
   ];
 }
 
-/** If the volume reached less than this share of a rate, it was at its limit. */
+/** A volume that achieves less than this share of the target rate is saturated. */
 const FULL_SHARE = 0.95;
 
 function saturation({ ladder = [] }: Probe, writesPerSync: number): LimitModel[] {
@@ -106,10 +109,10 @@ function saturation({ ladder = [] }: Probe, writesPerSync: number): LimitModel[]
   return [flatLimit('writes', Math.max(...full.map(({ achievedPerS }) => achievedPerS)) * writesPerSync)];
 }
 
-/** Of the fastest `share` of the syncs. */
+/** Returns the quantiles of the fastest `share` of the samples. */
 function quantilesOf(latency: Latency, share = 1): QuantilePoint[] {
   const histogram = histogramFrom(latency);
-  // Half a sample less, so that rounding does not reach the next one.
+  // Subtract half a sample so that rounding does not select the next one.
   const top = share === 1 ? 1 : share - 0.5 / latency.count;
   const at = (q: number): number => Math.max(1, histogram.getValueAtPercentile(q * top * 100));
   return [

@@ -1,4 +1,4 @@
-/** Makes stored probes from results of fio: one for each job that is judged. */
+/** Converts fio results into probe documents, one per evaluated job. */
 import { definedOf } from '../../common/base/defined.ts';
 import { latencyOfTimes, percentileMs } from '../judge/disk/fio-times.ts';
 import { type FioJob, judgeFioJob, p99Of, type JudgedFio, selectFioJobs } from '../judge/disk/fio.ts';

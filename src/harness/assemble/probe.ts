@@ -1,4 +1,4 @@
-/** Makes the stored probe from what was measured and judged. */
+/** Builds the stored probe document from the measurements and their verdicts. */
 import { definedOf } from '../../common/base/defined.ts';
 import { judgeDisk } from '../judge/disk/checks.ts';
 import { judgeProbe, type MeasuredProbe, volumeFigures } from '../judge/disk/probe.ts';
@@ -37,7 +37,10 @@ export function probeResult(measured: MeasuredProbe): Probe {
   };
 }
 
-/** The last probe of a command that was interrupted before the steps `notMeasured`. As the result of that command, it cannot pass. */
+/**
+ * Marks the last probe of a command that was interrupted before the steps in `notMeasured`. It represents the whole command, so it cannot
+ * pass.
+ */
 export function markInterrupted(probe: Probe, notMeasured: readonly string[]): Probe {
   const warning = { code: 'not-measured', text: notMeasuredText(notMeasured) };
   if (probe.verdict !== 'pass') return { ...probe, partial: true, warnings: [...probe.warnings, warning] };
@@ -53,13 +56,13 @@ export function markInterrupted(probe: Probe, notMeasured: readonly string[]): P
     checks: worstFirst(checks),
     next,
     warnings: [...probe.warnings, { ...warning, rulesOutVerdict: true }],
-    // These described the pass.
+    // Clear the fields that described the pass.
     text: undefined,
     reason: undefined,
   };
 }
 
-/** The probe with its free space checked against the sizing of the workloads after it. That can only add or remove a warning. */
+/** Rechecks free space against the sizing of the workloads that follow the probe. This can only add or remove a warning. */
 export function withSizing(probe: Probe, sizing: Sizing | undefined): Probe {
   const { database, checks = [] } = probe;
   const before = checks.find(({ id }) => id === 'size');
@@ -72,7 +75,7 @@ export function withSizing(probe: Probe, sizing: Sizing | undefined): Probe {
   return { ...sized, checks: all, ...(after.next !== before.next && { next: steps.join(' ') || undefined }) };
 }
 
-/** The probe that stands for several jobs of fio. */
+/** Returns the worst of several fio results, with a warning that lists the others. */
 export function worstProbe(probes: readonly Probe[]): Probe {
   const [worst, ...others] = worstFirst(probes.toSorted((a, b) => (b.walFsyncMs.p99 ?? 0) - (a.walFsyncMs.p99 ?? 0)));
   if (others.length === 0) return worst!;

@@ -1,4 +1,4 @@
-/** Stores probes that nobody may be watching when they end: long ones, and those whose terminal has closed. */
+/** Saves the results of probes that may finish unattended: long probes, and those whose terminal has closed. */
 import type { Probe } from '../results/run/index.ts';
 import { addToHistory, partialProbeWriter } from '../store/probe-history.ts';
 import type { TaskContext } from '../tasks/context.ts';
@@ -8,8 +8,8 @@ const UNWATCHED_DIRECTORY = 'reports/probes';
 export interface ProbeKeeper {
   readonly soFar: (probe: Probe) => void;
   /**
-   * Replaces what was stored so far by the whole probes. `isAllThereIs`: they are stored in any case, because the result that should have
-   * held them was not reached. Never throws: nobody asked for these files.
+   * Replaces the partial results with the final ones. `isAllThereIs` forces a save, for a command that ended before it could store its own
+   * result. Never throws, because the user did not ask for these files.
    */
   readonly end: (probes: readonly Probe[], isAllThereIs?: boolean) => Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** How long members were kept from a CPU, and by whom. The number of the machine's CPUs has no part in it. */
+/** Measures how long members were waiting for CPU, and why. The result does not depend on the host's CPU count. */
 import type { MemberSample } from '../results/diagnosis/timeline.ts';
 import { sum } from '../results/stats/index.ts';
 import type { Ruling } from './ruling.ts';
@@ -6,25 +6,25 @@ import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
 const { cpuBusy, cpuDenied, cpuStopped, freeCpus, timeSlice } = DEFAULT_THRESHOLDS;
 
-/** `crowded`: it waited in the run queue, but not for other programs. `saturated`: its one thread was busy all the time. */
+/** Causes of CPU waits. `crowded`: run-queue waits not caused by other processes. `saturated`: the member's single thread was always busy. */
 const KEEPERS = ['cpu-limit', 'stopped', 'steal-time', 'other-programs', 'crowded', 'saturated'] as const;
 type Keeper = (typeof KEEPERS)[number];
 
-/** One sample of one member. */
+/** The CPU waits of one member during one sample interval. */
 export interface Wait {
   readonly member: string;
   readonly fromS: number;
   readonly toS: number;
   readonly ms: Readonly<Partial<Record<Keeper, number>>>;
   readonly otherProgramsS: number;
-  /** The member had work all the time, so its backlog passes on to the next sample. */
+  /** The member was never idle, so its backlog carries over to the next sample. */
   readonly isBehind: boolean;
 }
 
-/** What kept a member from a CPU for longest. `share` is of the time, for all its waits. */
+/** The main cause of a member's CPU waits. `share` is the fraction of time lost to all causes. */
 export type Shortage = Ruling<Keeper, { member: string; share: number; otherCpus: number }>;
 
-/** Empty for members that run elsewhere. */
+/** Extracts CPU waits from samples. Remote members have none. */
 export function cpuWaits(samples: readonly MemberSample[]): Wait[] {
   return samples.flatMap(({ member, t, seconds, process }) => {
     if (process === undefined || seconds <= 0) return [];
@@ -61,7 +61,7 @@ function lostMs({ ms }: Wait, keepers: readonly Keeper[] = KEEPERS): number {
   return sum(keepers, (keeper) => ms[keeper] ?? 0);
 }
 
-/** Of one member, between two seconds. */
+/** Returns the time that one member waited for CPU between `fromS` and `toS`. */
 export function waitedMs(waits: readonly Wait[], fromS: number, toS: number, keepers?: readonly Keeper[]): number {
   return sum(waits, (wait) => {
     const overlapS = Math.max(0, Math.min(toS, wait.toS) - Math.max(fromS, wait.fromS));
@@ -69,12 +69,12 @@ export function waitedMs(waits: readonly Wait[], fromS: number, toS: number, kee
   });
 }
 
-/** The most that one call of a member can have waited. `waits` are in order of time. */
+/** Returns an upper bound on the CPU wait of a single call. `waits` must be in chronological order. */
 export function longestWaitMs(waits: readonly Wait[]): number {
   let [longestMs, backlogMs] = [0, 0];
   for (const wait of waits) {
     const { fromS, toS, isBehind } = wait;
-    // A sample of a long run spans many seconds, whose waits did not all hit one call.
+    // In a long run a sample spans many seconds, and its waits are spread over many calls.
     longestMs = Math.max(longestMs, backlogMs + lostMs(wait) / (isBehind ? 1 : Math.max(1, toS - fromS)));
     backlogMs = isBehind ? backlogMs + lostMs(wait) : 0;
   }
@@ -85,7 +85,7 @@ export function waitsByMember(waits: readonly Wait[]): Wait[][] {
   return [...new Set(waits.map(({ member }) => member))].map((name) => waits.filter(({ member }) => member === name));
 }
 
-/** Of the member that waited most. Undefined if that is too little to decide a p99. */
+/** Returns the shortage of the member that waited longest, or undefined if it is too small to affect a p99. */
 export function cpuShortage(all: readonly Wait[]): Shortage | undefined {
   const each = waitsByMember(all).map((waits): Shortage => {
     const spanS = sum(waits, ({ fromS, toS }) => toS - fromS);

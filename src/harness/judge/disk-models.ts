@@ -1,4 +1,4 @@
-/** Verdicts on a disk model, and on a run that it slowed down. */
+/** Verdicts for disk models, and for runs on a simulated disk. */
 import { type DiskModel, modelQuantileMs } from '../../common/disk-models/index.ts';
 import { isMeasured, type Run, type Verdict } from '../results/run/index.ts';
 import { stallLimitMs } from './disk/stalls.ts';
@@ -14,17 +14,17 @@ export type ModelRuling = { readonly verdict: Verdict } & (
   | Ruling<'objection', { objection: NonNullable<DiskModel['objection']> }>
 );
 
-/** How the disk is without any other limit. */
+/** Judges a model's latency, ignoring its IOPS, throughput and size. */
 export function judgeModel(model: DiskModel): ModelRuling {
   const { confidence, objection } = model;
   const p99 = { measured: modelQuantileMs(model, 0.99), needed: LIMIT_MS, isProbed: confidence === 'measured' };
   if (confidence === 'low') return { id: 'assumed', verdict: 'inconclusive', ...p99 };
-  // Figures that the probe did not trust decide nothing.
+  // The probe's own finding takes precedence over latencies that it considered unreliable.
   if (objection !== undefined) return { id: 'objection', verdict: objection.verdict, objection };
   if (p99.measured >= LIMIT_MS) return { id: 'p99', verdict: 'fail', ...p99 };
   const [longestMs, p999Ms] = [longestModelledMs(model), modelQuantileMs(model, 0.999)];
   if (longestMs >= stallLimitMs()) return { id: 'stall', verdict: 'fail', measured: longestMs };
-  // Under a plan, the probe has judged what such hiccups cost.
+  // A probe that ran with a plan has already evaluated the effect of these latency spikes.
   const hasHiccups = p999Ms >= HEARTBEAT_MS && model.volume?.probedFor === undefined;
   if (hasHiccups) return { id: 'hiccups', verdict: 'inconclusive', measured: p999Ms };
   return { id: 'p99', verdict: 'pass', ...p99 };
@@ -39,19 +39,19 @@ export function longestModelledMs(model: DiskModel): number {
   );
 }
 
-/** The median fsync took at least `measured`, and that of the model takes `needed`. */
+/** The host's disk is slower than the model: median fsync latency was at least `measured`, and the model's is `needed`. */
 export type SlowerDisk = Ruling<'slower-disk', { model: string; measured: number; needed: number }>;
 
 export function judgeRunOnModel(run: Run, model: DiskModel): { verdict: Verdict; doubt: SlowerDisk | undefined } {
-  // A neighbour makes the model itself slower than its latencies.
+  // Competing I/O makes the simulated disk slower than the model's latencies.
   const doubt = run.target.neighbour === undefined ? slowerThanModel(run, model) : undefined;
   return { verdict: doubt !== undefined && run.verdict === 'fail' ? 'inconclusive' : run.verdict, doubt };
 }
 
-/** A model can only slow a disk down. With a slower disk below it, the run shows that disk. */
+/** A model can only slow a disk down. If the real disk is slower, the run measures the real disk. */
 function slowerThanModel({ server: { walFsyncMs } }: Run, model: DiskModel): SlowerDisk | undefined {
   const writes = model.limits.find(({ unit }) => unit === 'writes');
-  // At its IOPS limit, the modelled disk is this slow itself.
+  // The latency that the simulated disk has when it is throttled at its IOPS limit.
   const limitedMs = writes === undefined ? 0 : (1000 * model.writesPerSync) / writes.baselinePerS;
   const modelMs = Math.max(modelQuantileMs(model, 0.5), limitedMs);
   if (!isMeasured(walFsyncMs)) return undefined;

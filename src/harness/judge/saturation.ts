@@ -2,7 +2,7 @@ import type { Latency } from '../results/run/index.ts';
 import type { Ruling } from './ruling.ts';
 import { DEFAULT_THRESHOLDS } from './thresholds.ts';
 
-/** The p99 of a delay in ms, or the percentage of a CPU. */
+/** A sign of saturation. `measured` is a p99 delay in ms, or CPU use in percent. */
 export type Saturation = Ruling<'lag' | 'event-loop' | 'cpu', { measured: number }>;
 
 /** Signs that the load generator was the bottleneck; empty if it was not. */

@@ -1,4 +1,4 @@
-/** Says why a probe failed. */
+/** Converts probe failures into actionable errors. */
 import { DiskError } from '../../common/base/disk.ts';
 import { asError, errorMessage, OperationError } from '../../common/base/errors.ts';
 import { formatBytes } from '../results/run/index.ts';
@@ -12,7 +12,7 @@ interface FailedProbe {
   readonly left: string | undefined;
 }
 
-/** The error to throw for `error`: one line with the path, the cause and what to do. */
+/** Returns the error to throw: one line with the path, the cause and the fix. */
 export function explainFailure(error: unknown, { path, neededBytes, directoryExists, left }: FailedProbe): Error {
   // Other errors are bugs of this program and keep their stack.
   if (directoryExists && !(error instanceof OperationError)) return asError(error);

@@ -1,4 +1,4 @@
-/** Reads the syncs and writes out of what fio printed: its text or its JSON, with any other text around. Source: fio(1), "Output". */
+/** Parses fsync and write latencies from fio's text or JSON output, ignoring surrounding text. Source: fio(1), "Output". */
 import { stripVTControlCharacters } from 'node:util';
 import { z } from 'zod';
 import { UsageError } from '../../common/base/errors.ts';
@@ -18,10 +18,10 @@ const CUT_OFF = 'is truncated or corrupt: provide the complete fio output';
 /** The options that open the file with O_DIRECT, O_SYNC or O_DSYNC. Source: fio(1), "I/O type". */
 const UNBUFFERED = /\b(?:direct=1|buffered=0|sync=(?:1|d?sync))\b/;
 
-/** `head` and `tail` put it before each of several files. */
+/** The header that `head` and `tail` print before each of several files. */
 const HEADING = /^[ \t]*==> (.{1,300}) <==[ \t]*$/m;
 
-/** All jobs, of which at least one has syncs. `name` stands for the text in errors. Throws UsageError. */
+/** Returns all jobs, at least one of which has fsyncs. `name` identifies the input in errors. Throws UsageError. */
 export function parseFioOutput(output: string, name: string): FioJob[] {
   const text = stripVTControlCharacters(output).replaceAll('\u00a0', ' ');
   const [before = '', ...parts] = text.split(HEADING);
@@ -43,7 +43,7 @@ function jobsIn(text: string, name: string): FioJob[] {
   if (text.trim() === '') refuse('is empty: check that fio ran');
   const summaries = summariesIn(text);
   const documents = documentsIn(text, name);
-  // People shorten the JSON above the last lines of etcd-perf. These alone never pass.
+  // Users often truncate the JSON above etcd-perf's summary lines. The summary alone can never pass.
   if (documents === undefined && summaries.length === 0) refuse(CUT_OFF);
   const ofJson = (documents ?? []).flatMap((document) => jobsOfJson(document, refuse));
   const ofText = [...(documents === undefined ? [] : jobsOfText(text, refuse)), ...summaries];
@@ -70,7 +70,7 @@ function jobsIn(text: string, name: string): FioJob[] {
   );
 }
 
-/** Whether `job` has no figure that `whole` lacks: people quote the part that counts a second time. */
+/** Whether `job` is a partial copy of `whole`. Users often paste the important part a second time. */
 function quotes(job: FioJob, whole: FioJob): boolean {
   const isPart = (times: FioTimes | undefined, all: FioTimes | undefined): boolean =>
     times === undefined ||
@@ -81,7 +81,7 @@ function quotes(job: FioJob, whole: FioJob): boolean {
   return job.syncs !== undefined && isSameRun && isPart(job.syncs, whole.syncs) && isPart(job.writes, whole.writes);
 }
 
-/** The last lines of the etcd-perf container. Source: its run.sh. */
+/** Parses the summary lines of the etcd-perf container. Source: its run.sh. */
 function summariesIn(text: string): FioJob[] {
   const lines = text.matchAll(/\b99th percentile of (?:the )?fsync is (?:greater than [a-z ]{1,40})?(\d{1,15}) ns/g);
   return [...lines].map(([, ns]) => ({
@@ -93,13 +93,13 @@ function summariesIn(text: string): FioJob[] {
 }
 
 function isSameJob(a: FioJob, b: FioJob): boolean {
-  // The text has two decimals.
+  // The text format rounds to two decimals.
   const areClose = (part: 'syncs' | 'writes'): boolean =>
     Math.abs((a[part]?.meanMs ?? 0) - (b[part]?.meanMs ?? 0)) <= 0.01;
   return a.name === b.name && a.error === b.error && areClose('syncs') && areClose('writes');
 }
 
-/** The JSON objects in the text that have fields of fio. Undefined if one is damaged. */
+/** Extracts fio's JSON documents from the text. Returns undefined if one is corrupt. */
 function documentsIn(text: string, name: string): unknown[] | undefined {
   const fields = /"(fio version|jobname|lat_ns)"/;
   const documents: unknown[] = [];
@@ -153,7 +153,7 @@ const DocumentSchema = z.object({
   'fio version': z.string(),
   'global options': OptionsSchema,
   jobs: JobSchema.array().optional(),
-  /** In the place of `jobs`, with --client. */
+  /** Replaces `jobs` when fio runs with --client. */
   client_stats: JobSchema.array().optional(),
 });
 
@@ -205,7 +205,7 @@ function timesOfJson(latency: z.infer<typeof LatencySchema> | undefined, refuse:
 
 function jobsOfText(text: string, refuse: Refuse): FioJob[] {
   const version = /\bfio-\d+\.[\w.-]+/.exec(text)?.[0] ?? 'fio';
-  // The text names no options, but people paste their command with it.
+  // The text format lists no options, but users often paste their command line too.
   const isUnbuffered = UNBUFFERED.test(text);
   const parts = text.split(/^(?=.*\(groupid=)/m);
   const workloads = workloadsOfText(parts);
@@ -227,7 +227,7 @@ function jobsOfText(text: string, refuse: Refuse): FioJob[] {
       return ofSyncs.map((one, i) => (i === 0 ? { ...one, workload: workloads[partIndex]! } : one));
     return part.includes('IO depths') && !part.includes('sync_file_range:') ? [job] : refuse(CUT_OFF);
   });
-  // fio names all jobs before it starts. With --group_reporting fewer have results, so its last lines tell too.
+  // fio announces all jobs before it starts. With --group_reporting there are fewer results than jobs, so also look for the final summary.
   const announced = text.split(/: \(g=\d+\): /).length - 1;
   return announced > jobs.length && !/Run status group|"jobname"/.test(text) ? refuse(CUT_OFF) : jobs;
 }
@@ -251,13 +251,13 @@ function writesOfText(before: string, refuse: Refuse): Pick<FioJob, 'writes' | '
   };
 }
 
-/** `12.3k`. */
+/** Parses a number such as `12.3k`. */
 function numberOf(text = ''): number {
   const [, digits, prefix = ''] = /^([\d.]+)([kMG]?)$/.exec(text) ?? [];
   return Number(digits) * FACTORS[prefix]!;
 }
 
-/** The line of figures and the table of percentiles with this name. Undefined if the text has neither. */
+/** Parses the statistics line and percentile table with this name. Returns undefined if the text has neither. */
 function timesOfText(name: 'sync' | 'lat' | 'clat', text: string, refuse: Refuse): FioTimes | undefined {
   const figure = ' *([\\d.]+[kM]?) *';
   const line = new RegExp(
@@ -270,7 +270,7 @@ function timesOfText(name: 'sync' | 'lat' | 'clat', text: string, refuse: Refuse
   if (found !== undefined && minMs === undefined) refuse(CUT_OFF);
   const [, tableUnit, rest = ''] = text.split(new RegExp(`\\b${name} percentiles \\(([num]sec)\\):`), 3);
   if (found === undefined && tableUnit === undefined) return undefined;
-  // People put dots in the place of rows, so the table ends only at the next heading.
+  // Users often replace rows with dots, so the table ends only at the next heading.
   const [table = ''] = rest.split(/\([num]sec\)|\bcpu +:/, 1);
   const percentiles = [...table.matchAll(/\b(?<!\.)(\d{1,3}(?:\.\d{1,6})?)th=\[ *(\d+) *\]/g)].map(
     ([, level, value]) => ({
@@ -281,10 +281,10 @@ function timesOfText(name: 'sync' | 'lat' | 'clat', text: string, refuse: Refuse
   return checked({ minMs, maxMs, meanMs, stdDevMs, percentiles }, refuse);
 }
 
-/** Source: assumed; handing a write to the kernel takes some microseconds, so with more than this the write waited there. */
+/** Submitting a write is assumed to take microseconds, so a longer submission means that the write blocked. */
 const SUBMISSION_MS = 0.1;
 
-/** By default, fio keeps percentiles only of the completion. An asynchronous engine can also wait while it submits. */
+/** By default, fio reports percentiles only for completion latency. An asynchronous engine can also block during submission. */
 function writesOf(total: FioTimes | undefined, completion: FioTimes | undefined): FioTimes | undefined {
   if (total === undefined || completion === undefined || total.percentiles.length > 0) return total ?? completion;
   const [totalMs = 0, completionMs = totalMs] = [total.meanMs, completion.meanMs];

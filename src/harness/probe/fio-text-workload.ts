@@ -1,4 +1,4 @@
-/** Reads from fio's text output how each job wrote. Source: fio(1), "Output". */
+/** Parses each job's I/O pattern from fio's text output. Source: fio(1), "Output". */
 import type { FioWorkload } from '../judge/disk/fio-workload.ts';
 
 /** The line that fio prints for a job before it starts. With `numjobs`, a line of three dots stands for the copies. */

@@ -50,7 +50,7 @@ export async function runFio(
   }
 }
 
-/** Six pairs are the fewest that give a 95 % interval. Each is long enough for a p99, and all stay within a minute. */
+/** Six pairs are the minimum for a 95% confidence interval. Each run is long enough for a p99, and the total stays under a minute. */
 const PAIRS = { count: 6, sliceS: 4 };
 export const FIO_PAIRS_S = 2 * PAIRS.count * PAIRS.sliceS;
 

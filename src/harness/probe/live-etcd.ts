@@ -1,7 +1,4 @@
-/**
- * Reads how long the syncs of an etcd that already runs on the disk take, from its /metrics. These are far more samples than a probe
- * has, and reading them puts no load on the disk.
- */
+/** Reads the fsync latency of a running etcd from its /metrics. That provides far more samples than a probe, and adds no disk load. */
 import { errorCode, errorMessage, OperationError } from '../../common/base/errors.ts';
 import { httpGet } from '../cluster/index.ts';
 import { readingOf, type Reading } from '../cluster/metrics/readings.ts';
@@ -18,14 +15,14 @@ type LiveFindings = Pick<NonNullable<Probe['liveEtcd']>, 'walFsyncMs' | 'backend
 
 const TIMEOUT_MS = 3000;
 
-/** The server's certificate is not verified: the address is one of this machine, and nothing secret is sent. */
+/** Skips certificate verification, because the address is local and no secrets are sent. */
 const readOverHttp: ReadMetrics = async ({ url, cert, key }) => {
   const { status, body } = await httpGet(`${url}/metrics`, TIMEOUT_MS, { cert, key, insecureSkipVerify: true });
   if (status !== 200) throw new Error(`status ${status}`);
   return body;
 };
 
-/** The fsync latency of the etcd since its start, and what it says about the budget; otherwise why it could not be read. */
+/** Returns the running etcd's latencies since startup and their verdict, or the reason why they could not be read. */
 export async function readLiveEtcd(
   tree: Tree,
   live: LiveEtcd,
@@ -47,14 +44,14 @@ export async function readLiveEtcd(
   return { ...timings, verdict: liveVerdict(timings, limits) };
 }
 
-/** What a member says about its cluster. */
+/** A member's view of its cluster. */
 export interface MemberHealth {
   readonly hasLeader: boolean;
-  /** How often the member has seen a new leader since its start. */
+  /** The number of leader changes since the member started. */
   readonly leaderChanges: number;
 }
 
-/** Asks the etcd at the first address that answers. Throws OperationError if none does. */
+/** Queries the first address that responds. Throws OperationError if none does. */
 export async function memberHealth(tree: Tree, live: LiveEtcd): Promise<MemberHealth> {
   const healthOf = ({ values: { hasLeader, leaderChanges = 0 } }: Reading): MemberHealth | undefined =>
     hasLeader === undefined ? undefined : { hasLeader: hasLeader === 1, leaderChanges };
@@ -63,7 +60,7 @@ export async function memberHealth(tree: Tree, live: LiveEtcd): Promise<MemberHe
   return reading.found;
 }
 
-/** `lack`: what to say of metrics in which `find` finds nothing. */
+/** Returns the first result of `find` from any address. `lack` is the error text for metrics in which it finds nothing. */
 async function firstReading<T>(
   addresses: MetricsAddresses,
   read: ReadMetrics,

@@ -1,4 +1,4 @@
-/** Recognises what people paste in the place of results of fio, logs or metrics. Source: the output of each tool. */
+/** Recognizes the output of other tools that users pass instead of fio results, logs or metrics. The patterns come from each tool's output. */
 
 const PROBE = 'run etcdmark probe DIRECTORY on that disk';
 
@@ -36,7 +36,7 @@ const TOOLS: readonly (readonly [mark: RegExp, name: string, instead: string])[]
   [FIO_MARK, 'fio', 'use etcdmark probe --from-fio'],
 ];
 
-/** `is the output of dd: …`, with what to run instead. */
+/** Returns an error text such as `is the output of dd: …`, which says what to run instead. */
 export function otherToolText(text: string, except?: string): string | undefined {
   const found = TOOLS.find(([mark, name]) => name !== except && mark.test(text));
   return found && `is the output of ${found[1]}: ${found[2]}`;

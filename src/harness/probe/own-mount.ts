@@ -1,4 +1,4 @@
-/** For --require-mount: a volume that failed to mount must not be qualified by the disk below it. */
+/** Implements --require-mount, so that the disk underneath an unmounted volume is not qualified by mistake. */
 import { readlinkSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { errorCode, UsageError } from '../../common/base/errors.ts';
@@ -6,9 +6,9 @@ import { type Tree, volumeFacts } from '../host/index.ts';
 import { isWithin, type Mount, mountOf, mountPointsInFstab, mountsOf } from '../host/mounts.ts';
 import { attempt } from '../host/tree.ts';
 
-/** Installers give these a partition, which etcd would share with logs and images. */
+/** Mount points that often have their own partition, but that etcd would share with logs and images. */
 const SHARED = ['/', '/var', '/var/lib', '/usr', '/home', '/opt', '/tmp'];
-/** Volumes are mounted below it, and clouds mount a temporary disk on it. */
+/** Volumes are mounted below this directory, and cloud images mount a temporary disk on it. */
 const SHARED_AS_PARENT = '/mnt';
 
 /** etcd's directory may be the mount point, or lie directly in it. It need not exist yet. */
@@ -23,7 +23,7 @@ function faultOf(tree: Tree, directory: string): string | undefined {
   if (mount === undefined)
     throw new UsageError('--require-mount: this system does not list its mounts: remove the option');
   const { mountPoint } = mount;
-  // A mounted filesystem is not asked for its links, because a network filesystem may hang.
+  // Do not resolve links on mounted filesystems, because a network filesystem may hang.
   const missing = mountPointsInFstab(tree)
     .filter((listed) => !mounts.some((one) => one.mountPoint === listed))
     .map(realPath)
@@ -34,7 +34,7 @@ function faultOf(tree: Tree, directory: string): string | undefined {
   if (isOnRoot || SHARED.includes(mountPoint) || !isPlaced) {
     return `is on ${isOnRoot ? 'the root filesystem' : mountPoint}, not on a dedicated mount: mount the volume there first`;
   }
-  // In a container the root has no device to compare with, and every folder of the host comes as a mount.
+  // In a container, the root has no device to compare with, and every host directory appears as a mount.
   if (root.device !== undefined) return undefined;
   const instead = 'mount the volume on the host, and pass its mount point to the container';
   if (!isWhole(mount))
@@ -52,7 +52,7 @@ function isRootOfHost(mounts: readonly Mount[], { major, minor }: Mount): boolea
   return hosts?.root.includes('/var/lib/') === true && hosts.major === major && hosts.minor === minor;
 }
 
-/** With its links resolved, also if its end does not exist yet. */
+/** Resolves symbolic links, even if the last components of the path do not exist yet. */
 function realPath(path: string): string {
   try {
     return realpathSync(path);

@@ -24,7 +24,7 @@ interface PeerProbeOptions {
   readonly address: string;
   readonly connects?: number;
   readonly requests?: number;
-  /** The pause between requests, so that the result does not show a single moment. */
+  /** The pause between requests, which spreads the samples over time. */
   readonly everyMs?: number;
   readonly timeoutMs?: number;
 }
@@ -87,7 +87,7 @@ function connected(host: string, port: number, address: string, timeoutMs: numbe
   });
 }
 
-/** Whether one request got a complete answer. The answer ends after the length in its header. */
+/** Sends one request, and resolves to whether a complete response arrived, according to its Content-Length. */
 function answered(socket: Socket, host: string, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     let received = '';

@@ -1,4 +1,4 @@
-/** Puts the measurement and the facts about the volume together. */
+/** Combines the measurements and the volume's metadata into a probe document. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { Preallocation } from '../../common/base/disk.ts';
 import type { Observations } from '../judge/disk/warnings.ts';
@@ -18,7 +18,7 @@ interface DocumentParts
   extends ProbeSetup, Outcome, Pick<Observations, 'clockStepUs' | 'countsFlushes' | 'before' | 'cpuUse'> {
   readonly startedAt: string;
   readonly freeBytes: number;
-  /** What etcd can have of the volume. */
+  /** The space available to etcd. */
   readonly roomBytes: number;
   readonly during: DiskCounters | undefined;
   readonly writers: readonly Writer[];
@@ -30,7 +30,7 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
   const { main } = result;
   const { method, ...rest } = result.probe;
   const { databaseBytes, peerRttMs } = parts.options.cluster ?? {};
-  // Beside a running etcd, the probe neither sends the load of the cluster nor compacts its database.
+  // Next to a running etcd, the probe neither runs the cluster's workload nor simulates a compaction.
   const cluster = {
     ...(rest.load?.name === undefined ? { peerRttMs } : parts.options.cluster),
     databaseBytes: rest.compaction && databaseBytes,
@@ -98,7 +98,10 @@ export function probeDocument(parts: DocumentParts): MeasuredProbe {
   };
 }
 
-/** Without a WAL, the commits themselves are the judged syncs. A recipe of fio tells what fio would say, which knows no waiting writes. */
+/**
+ * Builds the windows to check. Without a WAL, the p99 check applies to commits. The fio recipes omit write latency, which fio does not
+ * report.
+ */
 function windowsOf({ main, probe, windows = [] }: RecipeResult, isLikeFio: boolean): Window[] {
   const { walFsyncMs, backendCommitMs } = probe;
   const hasWaits = isMeasured(walFsyncMs) && !isLikeFio;
@@ -140,7 +143,7 @@ function deviceUse({ during, before, writers, result: { syncs } }: DocumentParts
   };
 }
 
-/** Shows the first disk only: the disks of a RAID are usually alike, and otherwise the class is 'mixed'. */
+/** Describes only the first disk. The disks of a RAID are usually identical; otherwise the class is 'mixed'. */
 export function volumeOf(facts: VolumeFacts, freeBytes: number | null): Probe['volume'] {
   const { mount, device, stack, class: volume, limits } = facts;
   const [disk] = facts.disks;

@@ -1,4 +1,4 @@
-/** Probes the volume under one path, or several volumes one after another. */
+/** Runs a probe on the volume at one path. */
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
@@ -29,7 +29,7 @@ import {
 /** Source: stat(2). */
 const BLOCK_BYTES = 512;
 
-/** About how long one probe takes. It ends sooner on a disk that has failed, and may go on near a limit. */
+/** The expected duration of a probe. It ends earlier on a clear failure, and may run longer near a limit. */
 export function usualProbeS(options: Pick<ProbeOptions, 'recipe' | 'durationS'>): number {
   return options.durationS ?? recipeOf(options).durationS;
 }
@@ -67,14 +67,14 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
         preparation: runner.preparation(),
         clockStepUs: clockStepUs(clock),
         freeBytes,
-        // The database of an installed member is there already.
+        // An installed member's existing data counts as available space.
         roomBytes: freeBytes + usedBytes(join(path, 'member')),
       });
     const { onPartial } = environment;
     const onOutcome = onPartial && ((outcome: Outcome): void => onPartial(probeOf(outcome)));
     return probeOf(await runRecipe(setup, scratch, runner, environment, onOutcome));
   } catch (error) {
-    // While somebody removes the directory, it can be empty for a moment before it is gone.
+    // A directory that is being removed can be briefly empty before it disappears.
     const directoryExists = existsSync(scratch.directory) && errorCode(error) !== 'ENOENT';
     const left = scratch.remove() ? undefined : scratch.directory;
     throw explainFailure(error, { path: given.path, neededBytes: recipe.neededBytes, directoryExists, left });
@@ -83,7 +83,7 @@ export async function measureProbe(given: ProbeOptions, environment: ProbeEnviro
   }
 }
 
-/** Only the step that goes on. A load tells how long it waited for a CPU when it ends. */
+/** Builds a partial outcome from the running step alone. CPU waits are known only after a load ends. */
 function unfinished(main: Measurement, phase: string): Outcome {
   const probe = { walFsyncMs: main.syncMs, writeMs: main.writeMs };
   return {
@@ -175,13 +175,13 @@ async function runRecipe(
   };
 }
 
-/** What the files in a folder take of their volume. Zero if it does not exist, or cannot be read. */
+/** Returns the disk usage of a directory, or 0 if it is missing or unreadable. */
 function usedBytes(folder: string): number {
   const names = attempt(() => readdirSync(folder, { recursive: true, encoding: 'utf8' })) ?? [];
   return sum(names, (name) => BLOCK_BYTES * (attempt(() => lstatSync(join(folder, name)).blocks) ?? 0));
 }
 
-/** How busy the disk is before the probe. */
+/** Measures the disk's utilization before the probe starts. */
 async function otherLoad(
   tree: Tree,
   names: readonly string[],
@@ -198,7 +198,7 @@ async function otherLoad(
   return { busyShare: shareOfTime(use.busyMs / names.length, elapsedMs), writesPerS: (use.writes / elapsedMs) * 1000 };
 }
 
-/** The smallest step of the clock. */
+/** Measures the clock's resolution. */
 function clockStepUs(clock: Clock): number {
   let smallest = Infinity;
   let last = clock.nowMs();

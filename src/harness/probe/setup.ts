@@ -1,4 +1,4 @@
-/** What a probe will do: its options with their defaults, limited so that a running etcd comes to no harm. */
+/** Resolves a probe's options and defaults, and restricts them to protect a running etcd. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Clock } from '../../common/base/clock.ts';
@@ -26,16 +26,16 @@ export interface ProbeOptions extends RecipeOptions {
   readonly recipe?: string;
   /** The limit for the p99; each recipe has its default. */
   readonly budget?: Budget;
-  /** What the load was made for. */
+  /** The cluster that the workload represents. */
   readonly cluster?: StatedCluster;
-  /** By default what the load leaves in it. */
+  /** The database size; by default estimated from the workload. */
   readonly database?: Probe['database'] | undefined;
   /** What the free space is checked against. By default the sizing of an unmeasured Kubernetes cluster. */
   readonly sizing?: Sizing | undefined;
   readonly isStrict?: boolean;
   /** The flag that sets `durationS`, for next steps. */
   readonly durationFlag?: string;
-  /** By default 0.95. */
+  /** The confidence level of p99 checks; by default 0.95. */
   readonly confidence?: number;
   /** The longest time for all measurements together; each recipe has its default. */
   readonly durationS?: number;
@@ -51,7 +51,7 @@ export interface ProbeProgress {
   /** What is being measured, such as `step 2 of 7, at 200/s`. */
   readonly phase: string;
   readonly elapsedS: number;
-  /** About how long this probe still takes. */
+  /** The estimated time remaining. */
   readonly leftS: number;
   /** The p99 and the longest sync of this step so far. */
   readonly p99Ms: number | undefined;
@@ -65,14 +65,14 @@ export interface ProbeEnvironment {
   readonly random: Random;
   readonly onProgress?: (progress: ProbeProgress) => void;
   readonly onSync?: ((path: string, syncMs: number) => void) | undefined;
-  /** Gets the Probe so far, after every minute of a step. */
+  /** Called with the partial result after every minute of a step. */
   readonly onPartial?: ((soFar: MeasuredProbe) => void) | undefined;
   readonly signal?: AbortSignal;
-  /** By default /proc and /sys of this host. */
+  /** The source of /proc and /sys; by default this host. */
   readonly tree?: Tree;
-  /** By default the real disk. */
+  /** The filesystem interface; by default the real one. */
   readonly disk?: Disk;
-  /** By default loads run in worker threads. */
+  /** Runs the loads; by default in worker threads. */
   readonly runner?: WorkerRunner;
   /** Reads the metrics of a running etcd; by default over HTTP. */
   readonly readMetrics?: ReadMetrics;
@@ -85,7 +85,7 @@ export interface ProbeEnvironment {
 /** The recipes that write nothing but the WAL when their rate is low. */
 const GENTLE_RECIPES = ['member', 'wal'];
 
-/** If the running etcd has found the disk too slow, the probe only checks that it still is. */
+/** The probe's duration if the running etcd's metrics already fail. The probe then only confirms that the disk is still slow. */
 const LIVE_CHECK_S = 15;
 
 export interface ProbeSetup extends Pick<Probe, 'path' | 'confidence' | 'liveEtcd' | 'warnings'> {
@@ -95,7 +95,7 @@ export interface ProbeSetup extends Pick<Probe, 'path' | 'confidence' | 'liveEtc
   readonly mayGoOn: boolean;
   readonly budget: Budget;
   readonly facts: VolumeFacts;
-  /** To show before the probe starts. */
+  /** Messages to show before the probe starts. */
   readonly notices: readonly string[];
 }
 
@@ -112,7 +112,7 @@ export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironm
   const liveEtcd: Probe['liveEtcd'] = live && {
     evidence: live.evidence,
     ...definedOf({ pid: live.pid, pacedToPerS: given.liveEtcdAtRisk ? undefined : paced.ratePerS }),
-    // Its metrics are about the WAL, so only the recipes for the WAL use them.
+    // The running etcd's metrics describe the WAL, so only the WAL recipes use them.
     ...(GENTLE_RECIPES.includes(recipe.name) && (await readLiveEtcd(tree, live, terms, environment.readMetrics))),
   };
   const limits = limitsOf({ ...terms, liveEtcd });
@@ -128,7 +128,7 @@ export async function setUpProbe(given: ProbeOptions, environment: ProbeEnvironm
   return { path, recipe, options, mayGoOn, budget, limits, confidence, liveEtcd, facts, warnings, notices };
 }
 
-/** Of the etcds that run on the volume under `path`, the one that matters most; undefined if there is none. */
+/** Returns the most relevant etcd running on the volume at `path`, if there is one. */
 export function liveEtcdAt(path: string, tree: Tree = hostTree()): LiveEtcd | undefined {
   return findLiveEtcds(tree, probedDirectory(path))[0];
 }
@@ -163,7 +163,7 @@ const BURST_CLASSES: Readonly<Record<string, { burstWritesPerS: number; credits:
   'azure-disk': { burstWritesPerS: 3500, credits: 'a small Premium SSD has at most about 6 million' },
 };
 
-/** How many burst credits of the volume the probe can use; undefined for volumes without credits. */
+/** Tells the user how many burst credits the probe may consume, if the volume has any. */
 function creditNotices(facts: VolumeFacts, { durationS, ratePerS = Infinity }: ProbeSetup['options']): string[] {
   const burst = BURST_CLASSES[facts.class.name];
   if (burst === undefined) return [];

@@ -1,6 +1,6 @@
 /**
- * A few syncs per second on a disk for a long time, and a heavy load that can be switched on and off beside them. They show whether the
- * disk slows down when another machine writes heavily.
+ * Runs light, steady fsyncs alongside a heavy load that can be toggled. Together they show whether the disk slows down when another host
+ * writes heavily.
  */
 import type { Disk } from '../../common/base/disk.ts';
 import { median } from '../results/stats/index.ts';
@@ -16,7 +16,7 @@ interface LightOptions {
 }
 
 interface LightSyncs {
-  /** Another load in the same scratch directory, with each sync right after the last one. Resolves after its first syncs. */
+  /** Starts a load of back-to-back fsyncs in the same scratch directory. Resolves after its first samples. */
   startHeavy(seed: number): Promise<RunningLoad>;
   /** Rejects if the disk fails. */
   readonly ended: Promise<void>;
@@ -41,7 +41,7 @@ export function lightSyncs(options: LightOptions, onSyncs: (syncsMs: readonly nu
     return { shape: { kind: 'append', directory, fileBytes: FILE_BYTES, recordSizes, atEnd: 'again' }, seed };
   };
   const light = runner.start({ ...specOf(1), ratePerS }, (batch) => onSyncs(batch.map(({ syncMs }) => syncMs)));
-  // The failure is for those who wait for `ended` or `stop`.
+  // Callers receive the error through `ended` or `stop`.
   light.ended.catch(() => undefined);
   return {
     startHeavy: async (seed) => {
@@ -64,7 +64,7 @@ export function lightSyncs(options: LightOptions, onSyncs: (syncsMs: readonly nu
 }
 
 export interface Turns {
-  /** The median of the syncs since the last call; undefined if there was none. */
+  /** Returns the median fsync latency since the last call, or undefined without samples. */
   take(): number | undefined;
   /** Resolves when the heavy load runs, or has ended. */
   setHeavy(isOn: boolean): Promise<void>;
@@ -72,7 +72,7 @@ export interface Turns {
   stop(): Promise<void>;
 }
 
-/** Enough for a median within two seconds, and too few to slow another machine down, also on a slow shared disk. */
+/** High enough for a median within two seconds, and low enough not to affect other hosts, even on slow shared storage. */
 const LIGHT_PER_S = 10;
 
 export function takeTurns(path: string, disk: Disk): Turns {

@@ -1,4 +1,4 @@
-/** The stored Probes of one volume over time, and when its latency changed. */
+/** Builds a volume's history from stored probes, and detects changes in latency. */
 import { judgedLatency } from '../judge/disk/stored.ts';
 import { isMeasured, type Probe } from '../results/run/index.ts';
 import { changePoints } from '../results/stats/index.ts';
@@ -21,7 +21,7 @@ export function volumeHistory(probes: readonly Probe[]): HistoryRow[] {
       return probe.startedAt === undefined || !isMeasured(latency) ? [] : [{ probe, latency, at: probe.startedAt }];
     })
     .sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
-  // There are few probes and they vary, so only changes by at least half count, with three probes on each side.
+  // Probes are few and noisy, so report only changes of at least 50% with three probes on each side.
   const moves = changePoints(
     dated.map(({ latency }) => Math.max(latency.p99, 1e-3)),
     { minimumEffect: 0.5, minimumSegment: 3, significance: 0.05 },

@@ -1,4 +1,4 @@
-/** The directory of `probe --history`. */
+/** Reads and writes the directory of `probe --history`. */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../common/base/errors.ts';
@@ -9,10 +9,7 @@ import { parseStoredProbe } from './parse-result.ts';
 import { partialWriter } from './partial.ts';
 import { PROBE_FILE, readResultText } from './read-result.ts';
 
-/**
- * The probes, after all that the directory holds about the same disks. Files that cannot be read as
- * probes are named to `warn` and left out.
- */
+/** Returns the stored probes of the same disks, followed by `probes`. Unreadable files are skipped and reported to `warn`. */
 export async function historyWith(
   directory: string,
   probes: readonly Probe[],
@@ -34,7 +31,7 @@ export async function historyWith(
   return [...earlier, ...probes];
 }
 
-/** One file for each probe. It replaces what the probe stored while it went on. Resolves to the files. */
+/** Saves one file per probe, replacing its partial result. Resolves to the file paths. */
 export async function addToHistory(directory: string, probes: readonly Probe[]): Promise<string[]> {
   const files: string[] = [];
   for (const [i, probe] of probes.entries()) {

@@ -1,4 +1,4 @@
-/** Gives a probe of a release before 1.0 the checks of today. Those releases stored no check of the p99, or no doubt and no next step. */
+/** Adds the current checks to a probe from a release before 1.0. Those releases stored either no p99 check, or no doubt and next step. */
 import { definedOf } from '../../common/base/defined.ts';
 import { CHECKS, judgeDisk, thresholdsFor } from '../judge/disk/checks.ts';
 import type { CheckId, DoubtCode } from '../judge/disk/shapes.ts';
@@ -9,13 +9,13 @@ import { type Check, isMeasured, type Probe } from '../results/run/index.ts';
 export function upgradedProbe(probe: Probe): Probe {
   const { verdict, next, checks = [] } = probe;
   const isCurrent = checks[0]?.verdict === verdict && checks.some(({ id }) => id === 'wal-fsync');
-  // A pass can be without a next step in any release.
+  // In any release, a pass may have no next step.
   if (isCurrent && (next !== undefined || verdict === 'pass')) return probe;
   const upgradedChecks = todaysChecks(probe);
   return { ...probe, upgradedChecks, ...definedOf({ next: next ?? upgradedChecks[0]!.next }) };
 }
 
-/** The deciding one first, with the stored verdict. */
+/** Rebuilds the checks. The deciding check comes first and keeps the stored verdict. */
 function todaysChecks(probe: Probe): Check[] {
   const { checks = [], verdict, decidedBy = 'wal-fsync' } = probe;
   const p99 = p99Check(probe);
@@ -32,7 +32,7 @@ function todaysChecks(probe: Probe): Check[] {
 
 function p99Check(probe: Probe): Check {
   const { walFsyncMs, budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value, band } = probe;
-  // A ladder judged its response times, and a probe without a WAL its commits.
+  // A ladder was judged by its response times, and a probe without a WAL by its commits.
   const ofRecipe = isMeasured(walFsyncMs) ? judgedRung(probe.ladder ?? [])?.responseMs : probe.backendCommitMs;
   const [check] = judgeDisk([{ walFsyncMs: ofRecipe ?? walFsyncMs }], {
     thresholds: thresholdsFor(budgetMs, probe.budget?.source),

@@ -62,7 +62,7 @@ export function diskComparison(disks: DiskResult[], notMeasured: string[]): Resu
   return { ...measured, verdict: worstVerdict([verdict, 'inconclusive']), notMeasured };
 }
 
-/** The order for this load, among the disks on which it did not fail. */
+/** Builds a plan for this workload from the disks on which it did not fail. */
 function planFor(results: readonly DiskResult[]): Plan | undefined {
   const left = results.filter(({ verdict, run }) => verdict !== 'fail' && !run.partial);
   const run = left[0]?.run;

@@ -1,4 +1,4 @@
-/** Keeps the members that a command starts off the disk of a running etcd. */
+/** Prevents commands from starting members on a disk that a running etcd uses. */
 import { tmpdir } from 'node:os';
 import { UsageError } from '../../common/base/errors.ts';
 import { endpointUrls, type StartedSpec, type TargetSpec } from '../cluster/index.ts';
@@ -12,7 +12,10 @@ export const LIVE_ETCD_OPTION = toggle('--live-etcd-at-risk', 'Allow load on a d
 type Place = Pick<StartedSpec, 'kind' | 'dataRoot' | 'flags'>;
 type PlacedTarget = Place | Exclude<TargetSpec, StartedSpec>;
 
-/** Throws UsageError. Call it before anything is written, also an unpacked backup. `instead`: how to avoid that disk. */
+/**
+ * Throws UsageError if a running etcd uses the disk. Call it before writing anything, including an unpacked backup. `instead` tells the
+ * user how to avoid that disk.
+ */
 export function protectLiveEtcd(
   targets: readonly PlacedTarget[],
   { liveEtcdAtRisk }: { readonly liveEtcdAtRisk: boolean },
@@ -26,7 +29,7 @@ export function protectLiveEtcd(
   );
 }
 
-/** Without the members of another etcdmark, and without an etcd that the user has named as a target. */
+/** Returns the running etcds on the targets' disks, except those started by another etcdmark or named as a target. */
 export function endangeredEtcds(targets: readonly PlacedTarget[]): (LiveEtcd & { readonly directory: string })[] {
   const tree = hostTree();
   const directories = targets.flatMap((target) => (target.kind === 'endpoints' ? [] : directoriesOf(target)));

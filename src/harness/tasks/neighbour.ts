@@ -1,4 +1,4 @@
-/** Other work on the disk of started members, or on their disk model. */
+/** Adds competing I/O to the disk, or the disk model, of started members. */
 import { mkdtempSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errorMessage, UsageError } from '../../common/base/errors.ts';
@@ -20,7 +20,7 @@ export const NEIGHBOUR_OPTIONS = {
 
 type NeighbourArguments = Values<typeof NEIGHBOUR_OPTIONS>;
 
-/** Throws UsageError if the neighbour could not reach the target. Returns the bytes that it needs. */
+/** Returns the free space that the neighbour needs. Throws UsageError if it cannot be applied to the target. */
 export function checkNeighbour(spec: TargetSpec, { neighbour }: NeighbourArguments): number {
   if (neighbour === undefined) return 0;
   if (spec.kind === 'endpoints') {
@@ -33,18 +33,18 @@ export function checkNeighbour(spec: TargetSpec, { neighbour }: NeighbourArgumen
   return NEIGHBOUR_FILE_BYTES;
 }
 
-/** On a model, each member simulates a neighbour of its own. */
+/** With a disk model, each member simulates its own neighbour. */
 export function neighbourFlags(spec: TargetSpec, { neighbour }: NeighbourArguments): string[] {
   const isModelled = spec.kind === 'bundled' && spec.diskModel !== undefined;
   return isModelled && neighbour !== undefined ? [`--experiment-disk-neighbour=${neighbour}`] : [];
 }
 
-/** The neighbour works until the returned target is stopped. If it ends earlier, so does the run. */
+/** Runs the neighbour until the returned target is stopped. If the neighbour fails, so does the run. */
 export async function besideNeighbour(target: Target, { neighbour }: NeighbourArguments): Promise<Target> {
   if (neighbour === undefined) return target;
   if (target.diskModel !== undefined) return { ...target, neighbour };
   try {
-    // Beside the data directories, so that it is removed with them even if this process is killed.
+    // Create it next to the data directories, so that it is removed with them even if this process is killed.
     const directory = mkdtempSync(join(dirname(target.members[0]!.dataDir!), 'neighbour-'));
     const load = workerRunner(nodeDisk()).start({ ...neighbourSpec(neighbour, directory), seed: 1 }, () => undefined);
     let failure: string | undefined;

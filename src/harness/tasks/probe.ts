@@ -1,4 +1,4 @@
-/** Tests whether the disk under each path is good enough for etcd's write-ahead log. */
+/** The options and steps of a probe. */
 import { UsageError, type OperationError } from '../../common/base/errors.ts';
 import { seededRandom } from '../../common/base/random.ts';
 import { readUserText } from '../../common/platform/user-file.ts';
@@ -118,7 +118,7 @@ export function probedPaths({ path }: ProbeArguments): readonly string[] {
   return path.length === 0 ? ['.'] : path;
 }
 
-/** With `onFailure`, a disk that fails is left out and the others are still measured. */
+/** With `onFailure`, a disk that returns an error is skipped and the others are still probed. */
 export async function probeTask(
   given: ProbeArguments,
   context: TaskContext,
@@ -208,7 +208,7 @@ async function measure(
     definedOf({
       recipe,
       ...describedLoad(args, context),
-      // A model needs the stalls of the whole time, also from a disk that has already failed.
+      // A model needs the stalls of the full duration, even if the disk has already failed.
       minDurationS: args.saveModel !== undefined && recipe === 'member' ? Infinity : undefined,
       budget,
       isStrict: args.strictCommits,

@@ -1,4 +1,4 @@
-/** What a probe writes, and which room it asks for. One description of a cluster gives the same test in every command. */
+/** Derives a probe's workload and space requirement, so that the same cluster description gives the same test in every command. */
 import { definedOf } from '../../common/base/defined.ts';
 import { hasKnownRates, plannedNeeds, todaysLoad, usualSizing } from '../capacity/index.ts';
 import { plannedSize } from '../judge/plan/chosen.ts';
@@ -27,8 +27,8 @@ export function loadOfPlan(plan: Plan): ProbedLoad {
 }
 
 /**
- * The sizing that `plan` gives for the same options. Undefined if they give no size: a profile alone is a test, and says nothing about
- * how large the user's cluster is.
+ * Returns the sizing that `plan` gives for the same options, or undefined if they specify no size. A profile alone says nothing about the
+ * size of the user's cluster.
  */
 export function describedSizing(args: ClusterArguments, profiles: readonly Profile[]): Sizing | undefined {
   const { profile, set, databaseBytes } = args;
@@ -46,14 +46,14 @@ export function probedLoad(args: ClusterArguments, profiles: readonly Profile[])
   return { ...load, ...definedOf({ sizing: describedSizing(args, profiles) ?? ofProfile() }) };
 }
 
-/** A cluster of which only the size is known gets the load and the room of its plan. Otherwise the heaviest of `profiles` counts. */
+/** A cluster described only by its size gets the workload and space requirement of its plan. Otherwise the heaviest profile applies. */
 function writtenLoad(args: ClusterArguments, profiles: readonly Profile[]): ProbedLoad {
   if ((args.nodes ?? args.pods) !== undefined && args.profile.length + args.set.length === 0) {
     const load = todaysLoad(clusterOfSize(args));
     const { databaseBytes } = load;
     const quotaBytes = quotaFor(load.sizing.peakBytes);
     return {
-      // Without a minimum: the latencies under that load tell more than the IOPS that a model asks for.
+      // Omit the minimum, because measured latencies under this workload are better evidence than modeled IOPS.
       plan: { ...writesOf(load), databaseBytes },
       database: { sizeBytes: databaseBytes, quotaBytes, isGiven: true },
       cluster: statedCluster(args, []),
@@ -63,11 +63,11 @@ function writtenLoad(args: ClusterArguments, profiles: readonly Profile[]): Prob
   const database = sizeBytes ? { sizeBytes, quotaBytes: quotaFor(sizeBytes), isGiven: true } : undefined;
   const profile = heaviestOf(profiles);
   if (profile !== undefined) return { profile, database, cluster: statedCluster(args, [profile]) };
-  // None has writes at a known rate, so the probe uses its default, which says nothing about the nodes.
+  // No profile has a known write rate, so the probe uses its default workload, which is unrelated to the node count.
   return { database, cluster: statedCluster({ ...args, nodes: undefined, pods: undefined }, []) };
 }
 
-/** For a probe without loads after it, which must not answer for another profile than the typed one. */
+/** Returns the workload of a standalone probe, which must not silently substitute another profile for the requested one. */
 export function describedLoad(
   args: ClusterArguments & { readonly plan?: string | undefined },
   context: TaskContext,

@@ -1,4 +1,4 @@
-/** Measures a volume, and has it judged. */
+/** Measures a volume and judges the result. */
 import { OperationError } from '../../common/base/errors.ts';
 import { probeResult } from '../assemble/probe.ts';
 import {
@@ -28,8 +28,8 @@ export async function runProbe(
 }
 
 /**
- * Probes the volumes one after another, because volumes often share a controller, a network or burst credits. All paths are checked
- * before the first probe. A signal ends the rest. With `onFailure`, the others are still probed after a path has failed.
+ * Probes volumes sequentially, because they often share a controller, a network or burst credits. All paths are validated first. A signal
+ * skips the remaining ones. With `onFailure`, an error on one path does not stop the others.
  */
 export async function runProbes(
   paths: readonly string[],

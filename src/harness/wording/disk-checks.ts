@@ -1,4 +1,4 @@
-/** The checks of a disk in words: their names, doubts and remedies. */
+/** Messages for disk checks: their names, the reasons for inconclusive results, and remedies. */
 import { definedOf } from '../../common/base/defined.ts';
 import type { Shortage } from '../judge/cpu-waits.ts';
 import type { CheckId, DiskCheck, Unsafe, DiskRemedy, DoubtCode } from '../judge/disk/shapes.ts';
@@ -96,19 +96,19 @@ const DOUBTS: Readonly<Record<DoubtCode, readonly [because: string, next?: strin
   probe: ['the disk probe was inconclusive'],
 };
 
-/** A stored result can have the code of another release. */
+/** Also accepts unknown codes, which results from other releases may contain. */
 export function doubtText(code: string): string {
   return DOUBTS[code as DoubtCode]?.[0] ?? 'the result has a warning';
 }
 
-/** What the remedies depend on. */
+/** The command's options that affect the remedies. */
 export interface Command {
-  /** The flag that gives a probe more time. */
+  /** The flag that sets the probe's duration. */
   readonly durationFlag?: string;
   readonly hasLinks?: boolean;
 }
 
-/** The code of a doubt is also that of its remedy. Not every doubt has one. */
+/** Returns the remedy for a code. A doubt's remedy has the same code as the doubt, but not every doubt has one. */
 export function remedyText(code: DiskRemedy, command?: Command): string;
 export function remedyText(code: NonNullable<DiskCheck['remedy']>, command?: Command): string | undefined;
 export function remedyText(code: string, { durationFlag = '--duration', hasLinks }: Command = {}): string | undefined {
@@ -127,13 +127,13 @@ export function remedyText(code: string, { durationFlag = '--duration', hasLinks
     'disk-without-etcd': 'Probe a disk that no etcd is using, or add --live-etcd-at-risk.',
     'time-each-sync': 'For exact fsync latencies, run etcdmark probe on that member’s disk.',
     'longer-load': 'For a conclusive result, run each workload for longer: --duration 60s',
-    // One member has no links.
+    // A single member has no peer links.
     shared: `Run this again with --members 1${hasLinks ? ', and without --link-rtt-ms' : ''}.`,
   };
   return remedies[code as DiskRemedy] ?? DOUBTS[code as DoubtCode]?.[1];
 }
 
-/** `because` and `detail` are clauses. */
+/** Describes a CPU shortage. `because` and `detail` are lower-case clauses. */
 export function shortageWords({
   id,
   member,
@@ -175,7 +175,7 @@ export function sharedDiskText(members: number): string {
 
 const RISK = 'Unsafe: a power failure can lose acknowledged writes';
 
-/** `text` has no full stop. */
+/** Describes a durability problem. `text` has no final period. */
 export function unsafeWords(unsafe: Unsafe): { text: string; next: string } {
   if (unsafe.id === 'no-barrier') {
     return {
@@ -194,12 +194,15 @@ export function flushesText(flushes: number, syncs: number): string {
 
 type CheckFigures = Omit<DiskCheck, 'doubt' | 'remedy'>;
 
-/** Of a write wait that was not timed, only the share of the time over the limit is known. */
+/** For write latency derived from a histogram, only the share of time over the limit is known. */
 function isShareOfTime({ id, measured, slowShare }: CheckFigures): boolean {
   return id === 'write-wait' && measured === undefined && slowShare !== undefined;
 }
 
-/** A stall can warn far below its limit, so its row says why. The figure of any other warning is beyond its target. */
+/**
+ * Explains a stall warning, which can occur far below the limit. Other warnings need no explanation, because their value misses the
+ * target.
+ */
 export function whyItWarns({ id, isWarning }: Pick<Check, 'id' | 'isWarning'>): string {
   return id === 'stall' && isWarning ? '; can delay a heartbeat' : '';
 }
@@ -226,7 +229,7 @@ export function rowText({ name, value, limit }: NonNullable<Reason['row']>): str
   return `${name}: ${value} (${limit})`;
 }
 
-/** `WAL fsync p99 of etcd-1 from 5 min to 10 min: 15 ms (must be below 10 ms)`. */
+/** Formats a check, such as `WAL fsync p99 of etcd-1 from 5 min to 10 min: 15 ms (must be below 10 ms)`. */
 export function checkText(check: DiskCheck): string {
   if (check.id !== 'safety') return rowText(checkRow(check));
   if (check.unsafe) return unsafeWords(check.unsafe).text;
@@ -238,7 +241,7 @@ function because(check: DiskCheck): string | undefined {
   if (outside?.shortage) return shortageWords(outside.shortage).detail;
   if (outside?.members) return sharedDiskText(outside.members);
   if (doubt === 'bucket' && isShareOfTime(check)) return 'etcd’s histogram does not show queueing time';
-  // The p99 itself can be far from its limit.
+  // Give the share of slow samples, because the p99 itself can be far from the limit.
   if (doubt === 'near-limit' && slowShare !== undefined && measured !== undefined)
     return `${bound ? `${bound} ` : ''}${formatShare(slowShare)} of samples exceeded the limit, too close to the allowed 1%`;
   return doubt && doubtText(doubt);
@@ -257,7 +260,7 @@ function next(
   return hasNoReserve ? `${NO_RESERVE} ${text}` : text;
 }
 
-/** The check as results store it. */
+/** Converts a check into its stored form, with messages. */
 export function wordedCheck(check: DiskCheck, command: Command = {}): Check {
   const { id, verdict, source, measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy } = check;
   const figures = definedOf({ measured, needed, unit, member, fromS, toS, isWarning, doubt, remedy });

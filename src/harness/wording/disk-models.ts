@@ -1,4 +1,4 @@
-/** Verdicts on disk models in words. Each is a clause. */
+/** Messages for verdicts on disk models. `fitText` returns a lower-case clause, which follows a disk's name. */
 import type { SlowerDisk } from '../judge/disk-models.ts';
 import type { FitRuling } from '../judge/plan/fit.ts';
 import { formatCheck, formatMs } from '../results/run/index.ts';

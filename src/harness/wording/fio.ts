@@ -1,4 +1,4 @@
-/** What is said about a result of fio. */
+/** Messages for imported fio results. */
 import type { FioJob, FioObstacle } from '../judge/disk/fio.ts';
 import type { WalDifference } from '../judge/disk/fio-workload.ts';
 import { formatBytes } from '../results/run/index.ts';
@@ -26,7 +26,7 @@ export function walDifferenceText(name: string, difference: WalDifference): stri
   }
 }
 
-/** How many unjudged jobs the warnings name. */
+/** The maximum number of skipped jobs that the warnings list. */
 export const MAX_NAMED_JOBS = 10;
 
 export function originText({ version, name, samples }: FioJob, jobs: readonly FioJob[]): string {

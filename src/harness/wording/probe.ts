@@ -1,4 +1,4 @@
-/** The causes, warnings and next steps of a probe in words. */
+/** Messages for a probe's causes, warnings and next steps. */
 import { shellWord } from '../../common/base/shell.ts';
 import type { DiskCause } from '../judge/disk/cause.ts';
 import { type JudgedProbe, type MeasuredProbe, THOROUGH_S } from '../judge/disk/probe.ts';
@@ -22,7 +22,7 @@ export function untestedText(directory: string): string {
   return `Backend commits and rare stalls were not tested. To test them, run: etcdmark probe ${directory}`;
 }
 
-/** `steps` are what the command would have measured after a probe. */
+/** Lists the `steps` that were skipped because the command was interrupted. */
 export function notMeasuredText(steps: readonly string[]): string {
   return `The command was interrupted. Not measured: ${steps.join(', ')}.`;
 }

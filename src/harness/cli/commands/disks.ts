@@ -1,4 +1,4 @@
-/** `etcdmark disks`: the disk models that --disk-model knows, with their latencies, limits and sources. */
+/** `etcdmark disks`: lists the built-in disk models with their latencies, limits and sources. */
 import { DISK_MODELS, findDiskModel, modelQuantileMs, type DiskModel } from '../../../common/disk-models/index.ts';
 import { EXIT } from '../../../common/platform/process.ts';
 import { IDLE_CLUSTER, judgeFit } from '../../judge/plan/index.ts';

@@ -1,4 +1,4 @@
-/** `etcdmark probe`: tests whether the disk under each path is good enough for etcd's write-ahead log. */
+/** `etcdmark probe`: checks the disk at each path against etcd's requirements. */
 import { UsageError, type OperationError } from '../../../common/base/errors.ts';
 import { serializeModel } from '../../../common/disk-models/index.ts';
 import { pause } from '../../../common/platform/clock.ts';
@@ -19,7 +19,7 @@ import { DETAILS_OPTION, extentOf, print, REPORT_OPTION, OWN_CI_OPTIONS, saveRep
 import { probeKeeper } from '../probe-keeper.ts';
 import { SUMMARIES } from '../summaries.ts';
 
-/** The minute of a default probe, and its start. */
+/** The duration of a default probe plus its startup time. */
 const TURN_S = 65;
 
 export const probeCommand = defineCommand({
@@ -86,7 +86,7 @@ export const probeCommand = defineCommand({
     if (historyDirectory !== undefined)
       await tryOutput(async () => (history = await historyWith(historyDirectory, probes, warn)));
     const extent = args.quiet && !args.details ? { brief: true } : extentOf(args);
-    // Printed before it is stored, because the disk may be full by now.
+    // Print before saving, because the disk may be full by now.
     await print(args.json ? result : { ...result, history }, args, context, extent);
     await keeper.end(args.history === undefined ? probes : []);
     if (historyDirectory !== undefined) await tryOutput(() => addToHistory(historyDirectory, probes));
@@ -102,7 +102,7 @@ export const probeCommand = defineCommand({
   },
 });
 
-/** The last probe names the steps that the interruption prevented. */
+/** Records on the last probe which steps were skipped because of the interruption. */
 function withInterruption(probes: Probe[], paths: readonly string[], withFio: boolean): Probe[] {
   const last = probes.at(-1);
   const notMeasured = [

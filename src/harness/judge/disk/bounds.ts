@@ -1,21 +1,21 @@
-/** What a distribution proves about its slow samples. Timed samples give exact figures; etcd's buckets and their sum give bounds. */
+/** Bounds on the slow samples of a latency distribution. Individually timed samples give exact values; etcd's histograms give only bounds. */
 import { filledBuckets, histogramFrom } from '../../results/histogram.ts';
 import type { Latency } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
 
 export type Bounds = readonly [atLeast: number, atMost: number];
 
-/** Samples that took between two times, or exactly one. */
+/** A histogram bucket. For individually timed samples, `fromMs` equals `toMs`. */
 interface Step {
   readonly fromMs: number;
   readonly toMs: number;
   readonly count: number;
 }
 
-/** Decoding a histogram takes longer than judging it. */
+/** Cached, because decoding a histogram is slower than evaluating it. */
 const decoded = new WeakMap<Latency, readonly Step[]>();
 
-/** In ascending order, without empty ones. */
+/** Returns the non-empty buckets in ascending order. */
 export function stepsOf(latency: Latency): readonly Step[] {
   if (!decoded.has(latency)) decoded.set(latency, latency.buckets ? bucketSteps(latency) : timedSteps(latency));
   return decoded.get(latency)!;
@@ -41,7 +41,7 @@ function timedSteps(latency: Latency): Step[] {
   return filled.map(({ highestUs, count }) => ({ fromMs: highestUs / 1000, toMs: highestUs / 1000, count }));
 }
 
-/** The time of all samples together. Pasted metrics can lack their sum, or have one that their buckets rule out. */
+/** Bounds the total duration of all samples. Pasted metrics may lack a sum, or have one that contradicts their buckets. */
 export function totalMs(latency: Latency): Bounds {
   let leastMs = 0;
   let mostMs = 0;
@@ -53,9 +53,9 @@ export function totalMs(latency: Latency): Bounds {
   return givenMs > leastMs && givenMs <= mostMs ? [givenMs, givenMs] : [leastMs, mostMs];
 }
 
-/** The time that the samples of one step took together: what the other steps leave of the sum. */
+/** Bounds the total duration of one bucket's samples by subtracting the other buckets from the sum. */
 function shareOfTotalMs(latency: Latency, step: Step): Bounds {
-  // Timed samples have thousands of steps, and each is exact.
+  // Individually timed samples have thousands of buckets, and each is exact.
   if (step.fromMs === step.toMs) return [step.count * step.fromMs, step.count * step.toMs];
   const others = stepsOf(latency).filter((one) => one !== step);
   const [leastMs, mostMs] = totalMs(latency);
@@ -65,7 +65,7 @@ function shareOfTotalMs(latency: Latency, step: Step): Bounds {
   ];
 }
 
-/** How many samples reached the limit. */
+/** Bounds the number of samples at or above the limit. */
 export function slowCount(latency: Latency, limitMs: number): Bounds {
   const steps = stepsOf(latency);
   const slow = sum(steps, ({ fromMs, count }) => (fromMs >= limitMs ? count : 0));
@@ -77,7 +77,7 @@ export function slowCount(latency: Latency, limitMs: number): Bounds {
   return [slow + proven, slow + Math.min(count, Math.ceil((mostMs - count * fromMs) / (limitMs - fromMs)))];
 }
 
-/** The longest sample of all these. Undefined if there is none. */
+/** Bounds the longest sample in these distributions. Returns undefined if all are empty. */
 export function longestMs(...latencies: readonly (Latency | undefined)[]): Bounds | undefined {
   const all = latencies.flatMap((latency): Bounds[] => {
     if (!latency?.count) return [];
@@ -91,8 +91,8 @@ export function longestMs(...latencies: readonly (Latency | undefined)[]): Bound
 }
 
 /**
- * For how long a write that came at a random moment would have waited `limitMs` or more: for the sync that is under way, and then for
- * its own. The order of the syncs is unknown, so at worst the long ones follow each other.
+ * Bounds the total time during which an arriving write would have taken at least `limitMs`, waiting first for the fsync in progress and
+ * then for its own. The order of the fsyncs is unknown, so the worst case has the slow ones back to back.
  */
 export function heldUpMs(syncs: Latency, limitMs: number, spanMs: number): Bounds {
   const steps = stepsOf(syncs);
@@ -102,11 +102,11 @@ export function heldUpMs(syncs: Latency, limitMs: number, spanMs: number): Bound
   const each = long.map((step): Bounds => {
     const [leastMs, mostMs] = shareOfTotalMs(syncs, step);
     const duringMs = Math.max(0, mostMs - step.count * Math.max(0, limitMs - nextMs));
-    // Its own writes came since the sync before it began.
+    // The writes in a slow fsync arrived after the previous fsync began.
     const beforeMs = step.toMs >= limitMs ? (step.count * spanMs) / syncs.count : 0;
     return [Math.max(0, leastMs - step.count * limitMs), duringMs + beforeMs];
   });
-  // One of the long syncs is the last, and a short one follows it.
+  // The last slow fsync must be followed by a fast one.
   const shortMs = steps.at(-1 - long.length)?.toMs ?? 0;
   const savedMs = Math.max(0, Math.min(long[0]!.fromMs, limitMs - shortMs) - Math.max(0, limitMs - nextMs));
   const atLeastMs = sum(each, ([leastMs]) => leastMs);

@@ -1,4 +1,4 @@
-/** Why a probed disk missed a limit, and what helps against that. It changes no verdict. */
+/** Finds the likely cause of a failed disk check, and its remedy. The cause never changes a verdict. */
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { DiskCheck, Measured, DiskRemedy } from './shapes.ts';
@@ -13,7 +13,7 @@ export type DiskCause =
 const { dominantShare, throughputHeadroom } = DEFAULT_THRESHOLDS;
 const LARGE_COMMIT_BYTES = RECENT_BATCH_SIZES.at(-1)!.pages * PAGE_BYTES;
 
-/** A trait counts only if it takes much of the missed limit, or of the stall itself. Undefined if none does. */
+/** Returns the first disk characteristic that explains a large part of the exceeded limit, or of the stall. */
 export function diskCause(
   probe: Measured,
   check: Pick<DiskCheck, 'id' | 'measured' | 'needed'>,
@@ -24,7 +24,7 @@ export function diskCause(
   const [busyMs, idleMs, writeMs] = [busySyncMs.p50 ?? 0, idleSyncMs.p50 ?? 0, 1000 / iops];
   const missedMs = (check.id === 'stall' ? check.measured : check.needed) ?? 0;
   const explains = (ms: number): boolean => ms >= missedMs * dominantShare.value;
-  // With few IOPS, the writes of a small sync alone take long.
+  // Subtract the time that low IOPS alone add to a small fsync.
   if (explains(busyMs - Math.max(DEVICE_WRITES_PER_SYNC, deviceUse?.writesPerSync ?? 0) * writeMs))
     return { id: 'slow-sync', measured: busyMs, remedy: 'faster-syncs' };
   if (explains(idleMs - busyMs)) return { id: 'wakes-up', measured: idleMs - busyMs, remedy: 'no-power-saving' };

@@ -1,4 +1,4 @@
-/** The checks of a disk, whichever command asks and wherever the figures come from. The worst check of the worst window decides. */
+/** The disk checks shared by all commands and data sources. The worst check in the worst window determines the verdict. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { type Check, type HeldUp, type Latency, type Verdict, worstFirst } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -15,9 +15,9 @@ export interface DiskLimits {
   readonly thresholds?: Thresholds | undefined;
   readonly timeouts?: Timeouts;
   readonly confidence?: number;
-  /** Commits fail from the limit at which they otherwise warn. */
+  /** Backend commits fail at the limit that would otherwise only warn. */
   readonly isStrict?: boolean | undefined;
-  /** A probe speaks of more time than it watched, so its WAL passes only if that is sure. */
+  /** The result predicts behavior beyond the measured period, so the WAL check passes only with statistical confidence. */
   readonly isForecast?: boolean;
 }
 
@@ -26,21 +26,21 @@ export type Limits = DiskLimits & { readonly thresholds: Thresholds };
 
 interface DiskRule {
   readonly unit?: Check['unit'];
-  /** A citation, or the name of the threshold that has it. */
+  /** A citation, or the name of the threshold that provides one. */
   readonly source: string;
-  /** What helps unless it passes. With `warns`, also after a warning. */
+  /** The remedy for a check that does not pass. With `warns`, it also applies to warnings. */
   readonly remedy: DiskRemedy | undefined;
   readonly warns?: true;
-  /** Undefined if the subject lacks the figure. */
+  /** Returns undefined if the subject does not have this metric. */
   readonly judge: (subject: Subject, limits: Limits) => Found | undefined;
 }
 
 const OF_PLAN = 'the plan’s minimum requirements';
 const MAINTENANCE = 'etcd documentation, "Maintenance"';
 
-/** Of two checks with the same verdict, the earlier one can be the cause of the later. */
+/** The order matters: if two checks have the same verdict, the earlier one may be the cause of the later one. */
 export const CHECKS: Readonly<Record<CheckId, DiskRule>> = {
-  // Its remedy depends on what is unsafe.
+  // The remedy depends on what makes the volume unsafe.
   safety: { source: DURABILITY, remedy: undefined, judge: judgeSafety },
   size: { unit: 'bytes', source: MAINTENANCE, remedy: 'larger-volume', warns: true, judge: judgeSize },
   throughput: { unit: 'MiB/s', source: OF_PLAN, remedy: 'more-throughput', judge: (one) => judgeSpeed(one, 'mibPerS') },
@@ -79,7 +79,7 @@ function judgeSyncs({ walFsyncMs }: Subject, { thresholds, confidence, isForecas
   return found?.verdict === 'pass' && isForecast && !found.isSure ? { ...found, verdict: 'inconclusive' } : found;
 }
 
-/** Commits that are certainly below the limit at which they hold up applies only warn. So does a member that made none. */
+/** Commits that miss the target but are certainly too fast to delay applies only warn. A member without commits also only warns. */
 function judgeCommits({ backendCommitMs, otherCommitsMs = [] }: Subject, limits: Limits): Found | undefined {
   if (backendCommitMs === undefined) return undefined;
   const found = byP99Among(backendCommitMs, otherCommitsMs, commitLimitMs(limits), limits.confidence);
@@ -94,12 +94,12 @@ function judgeCommits({ backendCommitMs, otherCommitsMs = [] }: Subject, limits:
   };
 }
 
-/** From here on commits fail. */
+/** Returns the p99 latency at which backend commits fail. */
 export function commitLimitMs({ thresholds = DEFAULT_THRESHOLDS, isStrict }: DiskLimits): number {
   return Math.max(thresholds.backendCommitP99.value, isStrict ? 0 : thresholds.slowApply.value);
 }
 
-/** The write wait is measured by imagining a write this often. */
+/** The interval between the hypothetical writes that are used to measure write latency with queueing. */
 export const WAIT_TICK_MS = 10;
 
 function judgeWriteWait(subject: Subject, { thresholds, confidence }: Limits): Found | undefined {
@@ -108,15 +108,15 @@ function judgeWriteWait(subject: Subject, { thresholds, confidence }: Limits): F
   if (timed?.p99 === null) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
   const ticks = timed ? { slow: slowCount(timed, needed), count: timed.count } : heldUp && ticksOf(heldUp, subject);
   if (ticks === undefined) return undefined;
-  // Writes that are nearer to each other than the limit meet the same stall.
+  // Writes that arrive within one limit of each other hit the same stall, so they are not independent samples.
   const found = byCount(ticks.slow, ticks.count, confidence, WAIT_TICK_MS / needed);
   const excess = { totalMs: (ticks.slow[0] - SLOW_SHARE * ticks.count) * WAIT_TICK_MS };
   return { measured: timed?.p99, needed, excess, ...found };
 }
 
 /**
- * A time that is unknown was at least that of the syncs, and that of the commits, which etcd makes on a timer. It can have been so long
- * that their stalls are rare.
+ * Converts blocked time into sample counts. An unknown period lasted at least as long as the fsyncs, and as the commits, which etcd makes
+ * on a timer. It has no upper bound, so the stalls may have been rare.
  */
 function ticksOf({ atLeastMs, atMostMs, spanS }: HeldUp, subject: Subject): { slow: Bounds; count: number } {
   const { walFsyncMs: syncs, backendCommitMs: commits } = subject;
@@ -136,7 +136,7 @@ function byP99(latency: Latency, needed: number, confidence: number | undefined)
   return found.verdict === 'pass' ? found : { excess: excessTime(latency, needed), ...found };
 }
 
-/** Samples that are too few to decide are counted together with the others of their kind. A sure fail stays one. */
+/** Pools samples with `others` if there are too few for a verdict. A certain failure stays a failure. */
 function byP99Among(own: Latency, others: readonly Latency[], needed: number, confidence: number | undefined): Found {
   const found = byP99(own, needed, confidence);
   if (found.verdict !== 'inconclusive' || !lacksSamples({ unit: 'ms', doubt: found.doubt })) return found;
@@ -150,7 +150,7 @@ function byP99Among(own: Latency, others: readonly Latency[], needed: number, co
   return verdict === 'pass' ? { ...found, verdict, isWarning: true } : found;
 }
 
-/** Assumed: a p99 with fewer than ten samples above it says little. */
+/** Assumes that a p99 with fewer than ten samples above it is unreliable. */
 const FEW_SAMPLES = 1000;
 
 function byCount(slow: Bounds, count: number, confidence: number | undefined, weight = 1): Found {
@@ -160,20 +160,20 @@ function byCount(slow: Bounds, count: number, confidence: number | undefined, we
   return { verdict, isSure, doubt, slowShare: share / count, ...(surely < possibly && { bound }) };
 }
 
-/** The doubts that come from a figure itself. */
+/** Reasons for an inconclusive check that come from the measurement itself, not from the environment. */
 export const OWN_DOUBTS: readonly (string | undefined)[] = ['not-measured', 'few-samples', 'near-limit', 'bucket'];
 
-/** More samples could decide it. */
+/** Whether more samples could make the check conclusive. */
 export function lacksSamples({ unit, doubt }: Pick<Check, 'unit' | 'doubt'>): boolean {
   return unit === 'ms' && (doubt === 'few-samples' || doubt === 'near-limit');
 }
 
-/** One check for each figure that some subject has, the worst first. */
+/** Returns one check for each metric that any subject has, sorted worst first. */
 export function judgeDisk(subjects: readonly Subject[], limits: DiskLimits = {}): DiskCheck[] {
   return worstFirst(worstOfEach(subjects, limits).map(({ check }) => check));
 }
 
-/** The windows that decide a check. The others can be forgotten. */
+/** Returns the windows that determine at least one check. The others can be discarded. */
 export function worstWindows<Of extends Window>(windows: readonly Of[], limits: DiskLimits = {}): Of[] {
   const deciding = new Set(worstOfEach(windows, limits).map(({ subject }) => subject));
   return windows.filter((window) => deciding.has(window));
@@ -185,7 +185,7 @@ export function isSettled(window: Window, limits: DiskLimits): boolean {
   return all.some(({ verdict }) => verdict === 'fail') || all.every(({ isSure = true }) => isSure);
 }
 
-/** For a window that was computed, and so has no chance in it. */
+/** Checks a computed window, which has no sampling error. */
 export function isWithinLimits(window: Window, isStrict?: boolean): boolean {
   const limits = { thresholds: DEFAULT_THRESHOLDS, isStrict, confidence: 0 };
   return RULES.every(([, rule]) => (rule.judge(window, limits)?.verdict ?? 'pass') === 'pass');
@@ -237,13 +237,13 @@ function isDoubtedBy({ checks, rulesOut, excuses }: Doubt, id: CheckId, found: F
   return checks.includes(id) && isRuledOut && Object.entries(found.excess ?? {}).every(isExcused);
 }
 
-/** The verdict, or if that is open, the one that the figure speaks for. */
+/** Returns the verdict or, for an inconclusive check, the verdict that the measured value suggests. */
 export function leaning(check: Pick<Check, 'verdict' | 'measured' | 'needed' | 'unit'>): Verdict {
   const { verdict, measured = Infinity, needed = 0, unit } = check;
   return verdict !== 'inconclusive' ? verdict : unit === 'ms' && measured < needed ? 'pass' : 'fail';
 }
 
-/** Whoever allows slower syncs than etcd does also allows what follows from them. */
+/** Returns the thresholds for a WAL fsync limit. A limit above etcd's scales the commit and write latency limits by the same factor. */
 export function thresholdsFor(budgetMs: number, source?: string): Thresholds {
   const { walFsyncHealthyP99, backendCommitP99, slowApply, writeWait } = DEFAULT_THRESHOLDS;
   const factor = Math.max(1, budgetMs / walFsyncHealthyP99.value);

@@ -1,9 +1,9 @@
-/** What fio keeps of the durations of one kind of call. */
+/** fio's latency statistics for one type of call. */
 import type { Latency } from '../../results/run/index.ts';
 import { quantileRanks } from '../../results/stats/index.ts';
 
 interface Percentile {
-  /** In percent. */
+  /** The percentile, from 0 to 100. */
   readonly level: number;
   readonly ms: number;
 }
@@ -12,7 +12,7 @@ interface Percentile {
 export interface FioTimes extends Readonly<
   Partial<Record<`${'min' | 'max' | 'mean' | 'stdDev'}Ms`, number | undefined>>
 > {
-  /** In ascending order. */
+  /** The percentiles in ascending order. */
   readonly percentiles: readonly Percentile[];
 }
 
@@ -20,29 +20,29 @@ export function percentileMs({ percentiles }: FioTimes, wanted: number): number 
   return percentiles.find(({ level }) => level === wanted)?.ms;
 }
 
-/** The median, or the nearest figure below it. */
+/** Returns the median, or the closest reported value below it. */
 export function leastMedianMs({ percentiles, minMs }: FioTimes): number | undefined {
   return percentiles.findLast(({ level }) => level <= 50)?.ms ?? minMs;
 }
 
-/** If a call was slower than the 99.5th percentile, there were at least 200. */
+/** Infers the minimum sample count. For example, a call slower than the p99.5 implies at least 200 samples. */
 export function leastSamples({ percentiles }: FioTimes): number {
   const top = percentiles.at(-1)!;
   const level = percentiles.findLast((one) => one.ms < top.ms && one.level < top.level)?.level ?? 0;
   return Math.round(100 / (100 - level));
 }
 
-/** At most 1 % of any values are this many standard deviations above their mean. Source: Cantelli's inequality. */
+/** At most 1% of any distribution lies this many standard deviations above the mean. Source: Cantelli's inequality. */
 const DEVIATIONS_TO_P99 = Math.sqrt(99);
 
-/** The highest that the true p99 can be. Infinity with too few samples. */
+/** Returns an upper bound on the true p99, or Infinity if there are too few samples. */
 export function highestP99Ms(times: FioTimes, samples: number, confidence: number): number {
   const { maxMs = Infinity, meanMs = Infinity, stdDevMs = Infinity } = times;
   if (percentileMs(times, 99) === undefined) return Math.min(maxMs, meanMs + DEVIATIONS_TO_P99 * stdDevMs);
   return p99Bounds(times, samples, confidence)[1];
 }
 
-/** The most that all calls together can have taken beyond `ms` each. Source: x - a <= x² / 4a, for distances from the mean. */
+/** Returns an upper bound on the total time by which calls exceeded `ms`. Uses x - a <= x² / 4a for distances from the mean. */
 export function mostMsOver({ meanMs = Infinity, stdDevMs }: FioTimes, samples: number, ms: number): number {
   return stdDevMs && meanMs < ms ? (samples * stdDevMs ** 2) / (4 * (ms - meanMs)) : Infinity;
 }
@@ -56,13 +56,13 @@ export function p99Bounds(times: FioTimes, samples: number, confidence: number):
   return [low, upper > samples ? Infinity : high];
 }
 
-/** fio's finest percentile is the 99.99th, so it tells one in this many samples apart. */
+/** fio's highest percentile is the p99.99, which resolves one sample in this many. */
 export const FINEST_SAMPLES = 10_000;
 
 /**
- * The times with the percentile that lies at `ms`, so that the samples from there on can be counted. Between two of fio's percentiles,
- * the tail is taken for a power law. Above the p99 that guess could give a pass, so all of them may be slow. Below the lowest
- * percentile nothing is known, but the sample at it is slow itself.
+ * Inserts the percentile that corresponds to `ms`, so that slower samples can be counted. Between two reported percentiles, the tail is
+ * assumed to follow a power law. Above the p99 that assumption could produce a false pass, so all samples there count as possibly slow.
+ * Below the lowest percentile, only the sample at that percentile is known to be slow.
  */
 export function withPercentileAt(times: FioTimes, ms: number): FioTimes {
   const { percentiles, minMs, maxMs } = times;

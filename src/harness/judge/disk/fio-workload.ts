@@ -1,7 +1,7 @@
 /** Decides whether a fio job writes the way etcd writes its WAL: one writer that appends a little, syncs, and waits for the sync. */
 import type { Ruling } from '../ruling.ts';
 
-/** How a job wrote. An excerpt of fio's output can lack any of these. */
+/** The I/O pattern of a fio job. Any field may be missing from an excerpt. */
 export interface FioWorkload {
   readonly bytesPerSync?: number | undefined;
   /** fio's option `rw`, such as `write` or `randrw`. */
@@ -24,7 +24,7 @@ const MAX_BYTES_PER_SYNC = 40_000;
 /** Source: assumed; at an I/O depth of 1 no request is queued, and at any higher depth nearly all are. */
 const MIN_UNQUEUED_SHARE = 0.5;
 
-/** Undefined if the output shows no difference. */
+/** Returns undefined if the output shows no difference from the WAL. */
 export function findWalDifference(workload: FioWorkload = {}): WalDifference | undefined {
   const { bytesPerSync = 0, pattern = 'write', unqueuedShare = 1, writers = 1 } = workload;
   if (bytesPerSync > MAX_BYTES_PER_SYNC) return { id: 'large-syncs', bytesPerSync };

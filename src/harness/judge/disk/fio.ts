@@ -1,4 +1,4 @@
-/** Judges results of fio by the rules of a probe. */
+/** Applies the probe's checks to fio results. */
 import { type Latency, type Probe, VERDICTS, worstFirst } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
@@ -13,33 +13,36 @@ import type { Window } from './windows.ts';
 
 export interface FioJob {
   readonly name: string;
-  /** The file that it is from, if several were put together. */
+  /** The name of the source file, if several outputs were concatenated. */
   readonly heading?: string;
   readonly version: string;
   /** An errno, or 0. */
   readonly error: number;
   readonly durationMs?: number | undefined;
-  /** They have a p99. */
+  /** The fsync latencies. If present, they include a p99. */
   readonly syncs?: FioTimes | undefined;
   /** The number of syncs. Undefined if only a part of fio's text was kept. */
   readonly samples?: number | undefined;
   readonly writes?: FioTimes | undefined;
   readonly bytesPerWrite?: number | undefined;
-  /** The output names an option that makes each write wait for the disk. fio's text alone never does. */
+  /**
+   * The output contains an option that makes each write block on the disk. fio's text format shows this only if the command line is
+   * included.
+   */
   readonly isUnbuffered?: boolean;
   readonly workload?: FioWorkload;
 }
 
-/** Why results can have no verdict. */
+/** A reason why a fio result is inconclusive. */
 export type FioObstacle =
   | Ruling<'fio-failed', { job: FioJob }>
   | Ruling<`fio-${'unlike-wal' | 'in-memory' | 'no-count' | 'no-maximum' | 'few-samples' | 'slow-writes' | 'near-limit'}`>;
 
 export interface JudgedFio {
-  /** The deciding one first. */
+  /** The checks, with the deciding one first. */
   readonly checks: readonly DiskCheck[];
   readonly obstacle: FioObstacle | undefined;
-  /** With O_DIRECT or O_SYNC, a write does much of the work that the sync does for etcd. The slower of the two is shown. */
+  /** The slower of the write and fsync latencies. With O_DIRECT or O_SYNC, the write does much of the work that fsync does for etcd. */
   readonly shown: FioTimes;
   readonly writesWaited: boolean;
   readonly samples: number;
@@ -52,7 +55,7 @@ const CACHED_WRITE = { mostBytes: 65_536, mostMs: 0.2 };
 
 type Budget = NonNullable<Probe['budget']>;
 
-/** The jobs that get a result. A job that does not resemble the WAL gets one only if no job does, and that is inconclusive. */
+/** Selects the jobs that resemble the WAL. If there are none, returns the jobs with fsyncs, whose results are then inconclusive. */
 export function selectFioJobs(jobs: readonly FioJob[]): FioJob[] {
   const walJobs = jobs.filter(isWalJob);
   return walJobs.length > 0 ? walJobs : jobs.filter(({ syncs }) => syncs !== undefined);
@@ -62,7 +65,7 @@ function isWalJob({ syncs, workload }: FioJob): boolean {
   return syncs !== undefined && findWalDifference(workload) === undefined;
 }
 
-/** Jobs that do not resemble the WAL are background load, so their failure counts for all. */
+/** Judges one job. Jobs that do not resemble the WAL are background load, so an error in one of them affects every job. */
 export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget, confidence: number): JudgedFio {
   const { writes, syncs = { percentiles: [] } } = job;
   const samples = job.samples ?? leastSamples(syncs);
@@ -78,7 +81,7 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
     findObstacle(job, syncs, budget, confidence);
   const rulesOut: Doubt['rulesOut'] = difference ? VERDICTS : ['pass', 'inconclusive'];
   const doubts: Doubt[] = obstacle ? [{ code: obstacle.id, checks: ['wal-fsync'], rulesOut }] : [];
-  // An excerpt has too little to weigh chance, so its percentiles count as they stand. Its obstacle rules out a pass.
+  // An excerpt has too little data for a confidence interval, so its percentiles are taken at face value. Its obstacle prevents a pass.
   const isExcerpt = job.samples === undefined || syncs.maxMs === undefined;
   const [times, thresholds] = [writesWaited ? writes : syncs, thresholdsFor(budget.p99Ms, budget.source)];
   const windows: Window[] = [
@@ -90,18 +93,21 @@ export function judgeFioJob(job: FioJob, all: readonly FioJob[], budget: Budget,
   if (!isExcerpt && !difference) checks.push(...judgeWriteWait(times, samples, job, limits));
   const [low, high] = p99Bounds(shown, samples, confidence);
   const p99IntervalMs: JudgedFio['p99IntervalMs'] = high === Infinity ? null : [low, high];
-  // More of fio's samples would tell no more about commits, so the probe decides what they leave open.
+  // More fio samples would say nothing about commits, so recommend a probe for inconclusive checks.
   const advised = checks.map((one) =>
     one.doubt && !one.outside ? { ...one, remedy: 'fio-near-limit' as const } : one,
   );
   return { checks: worstFirst(advised), obstacle, shown, writesWaited, samples, longestMs, p99IntervalMs };
 }
 
-/** In a job of a few seconds, one stall is more than 1 % of the time. It tests the write wait only if enough time would fail too. */
+/**
+ * Checks write latency. In a job of a few seconds, a single stall exceeds 1% of the time, so a short job gets this check only if a long
+ * enough job would also fail.
+ */
 function judgeWriteWait(times: FioTimes, samples: number, { durationMs = 0 }: FioJob, limits: Limits): DiskCheck[] {
   const syncs = latencyOfTimes(withPercentileAt(times, Infinity), samples);
   const limitMs = limits.thresholds.writeWait.value;
-  // fio syncs without a pause.
+  // fio issues fsyncs back to back.
   const [spanMs, enoughMs] = [Math.max(durationMs, totalMs(syncs)[0]), limitMs / SLOW_SHARE];
   const [atLeastMs, byStepsMs] = heldUpMs(syncs, limitMs, spanMs);
   // A write waits for two syncs.
@@ -110,7 +116,7 @@ function judgeWriteWait(times: FioTimes, samples: number, { durationMs = 0 }: Fi
   return checks.filter(({ verdict }) => spanMs >= enoughMs || verdict === 'fail');
 }
 
-/** Without a p99, the minimum stands for it. */
+/** Converts fio's statistics into a latency whose slow samples can be counted. The minimum substitutes for a missing p99. */
 function countable(times: FioTimes, samples: number, limitMs: number): Latency {
   const latency = latencyOfTimes(withPercentileAt(times, limitMs), samples);
   return { ...latency, mean: null, p99: latency.p99 ?? latency.min };
@@ -133,7 +139,7 @@ function findObstacle(job: FioJob, syncs: FioTimes, budget: Budget, confidence: 
   return { id: isWithin(budget.p99Ms) ? 'fio-slow-writes' : 'fio-near-limit' };
 }
 
-/** After a write with O_SYNC, a sync has nothing left to do on a real disk either. */
+/** Detects fsyncs that are too fast for a disk. After an O_SYNC write, fsync is nearly free even on a real disk. */
 function isInMemory({ writes, bytesPerWrite = Infinity }: FioJob, syncs: FioTimes): boolean {
   const writeMs = (writes && leastMedianMs(writes)) ?? 0;
   if (bytesPerWrite <= CACHED_WRITE.mostBytes && writeMs > CACHED_WRITE.mostMs) return false;

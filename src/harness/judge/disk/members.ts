@@ -1,4 +1,4 @@
-/** The one way from what members report about their disks to the checks, for runs and diagnoses. */
+/** Applies the disk checks to the metrics that members report. Runs and diagnoses share this code. */
 import { addBuckets, type Buckets, latencyOfBuckets } from '../../results/run/buckets.ts';
 import type { HeldUp, Latency } from '../../results/run/index.ts';
 import { sum } from '../../results/stats/index.ts';
@@ -9,7 +9,7 @@ import { type DiskLimits, judgeDisk, worstWindows } from './checks.ts';
 import type { DiskCheck, Doubt } from './shapes.ts';
 import { type Period, type Window, windowsOf } from './windows.ts';
 
-/** What a member counted between two readings. A slice without a length spans an unknown time. */
+/** A member's histograms between two scrapes. A zero-length slice covers an unknown period. */
 export interface DiskSlice extends Period {
   readonly syncs?: Buckets | undefined;
   readonly commits?: Buckets | undefined;
@@ -21,27 +21,27 @@ export interface DiskTimes {
   readonly heldUp: HeldUp;
 }
 
-/** The longest sync or commit of those that ended in a period. */
+/** The longest fsync or commit that ended in a period. */
 export interface LongCall extends Period {
   readonly ms: Bounds;
 }
 
 export interface MemberDisk {
   readonly member: string | undefined;
-  /** The whole time, and its worst five minutes. */
+  /** The whole period, and its worst five-minute windows. */
   readonly windows: readonly Window[];
   readonly longCalls: readonly LongCall[];
   readonly waits: readonly Wait[];
 }
 
-/** The sum of a single slice is small, so it bounds the long syncs in it more tightly than the sum of all. */
+/** Bounds the blocked time in one slice. A slice's own sum bounds its slow fsyncs more tightly than the overall sum does. */
 export function heldUpIn(syncs: Latency, spanS: number, limitMs = DEFAULT_THRESHOLDS.writeWait.value): HeldUp {
   const spanMs = Math.max(1000 * spanS, totalMs(syncs)[0]);
   const [atLeastMs, atMostMs] = heldUpMs(syncs, limitMs, spanMs);
   return { atLeastMs, atMostMs: Math.min(atMostMs, Number.MAX_SAFE_INTEGER), ...(spanS > 0 && { spanS }) };
 }
 
-/** The whole time of a member, and those five minutes of it that are worst by some check under any of the `limits`. */
+/** Returns a member's latencies for the whole period, and the five-minute windows that are worst for any check under any of the `limits`. */
 export function diskTimes(
   given: readonly DiskSlice[],
   limits: readonly DiskLimits[],
@@ -67,10 +67,10 @@ export function diskTimes(
   return { ...added(slices), windows: [...new Set(limits.flatMap((one) => worstWindows(windows, one)))] };
 }
 
-/** One check for each figure that the member has, the worst first. */
+/** Returns one check for each metric that the member has, sorted worst first. */
 export function judgeMemberDisk(disk: MemberDisk, limits: DiskLimits, doubts: readonly Doubt[] = []): DiskCheck[] {
   const { member, windows, longCalls, waits } = disk;
-  // Some five minutes of a night are near a limit by chance. Beside the whole time, only those count that a probe could fail.
+  // In a long measurement, some windows are near a limit by chance. Count only the whole period and the windows that could fail a probe.
   const counted = windows.filter(
     (one) =>
       one.fromS === undefined ||
@@ -87,11 +87,11 @@ export function judgeMemberDisk(disk: MemberDisk, limits: DiskLimits, doubts: re
   return judgeDisk([...timings, ...stalls], limits);
 }
 
-/** A member times its syncs by the clock, so they include its waits for a CPU. */
+/** etcd measures fsync in wall-clock time, which includes time spent waiting for CPU. */
 function cpuDoubt(all: readonly Wait[], { fromS, toS }: Period, doubt: Pick<Doubt, 'code' | 'checks'>): Doubt[] {
   const waits = all.filter((wait) => wait.toS > fromS && wait.fromS < toS);
   const [shortage, longestMs, totalMs] = [cpuShortage(waits), longestWaitMs(waits), waitedMs(waits, fromS, toS)];
-  // One stall cannot have met all waits of a long period.
+  // A single stall cannot contain all the CPU waits of a long period.
   const excuses = doubt.code === 'cpu' ? { totalMs, longestMs } : { totalMs: Math.min(totalMs, longestMs) };
   return shortage ? [{ ...doubt, rulesOut: ['fail'], shortage, excuses }] : [];
 }

@@ -1,4 +1,4 @@
-/** The one rule for a p99: count the samples that reach the limit, and compare them with 1 %. */
+/** The rule for all p99 checks: count the samples at or above the limit, and compare their share with 1%. */
 import type { Band, Latency, Verdict } from '../../results/run/index.ts';
 import { quantileRanks, shareConfidence, sum } from '../../results/stats/index.ts';
 import { DEFAULT_THRESHOLDS, type Thresholds } from '../thresholds.ts';
@@ -8,21 +8,21 @@ export const SLOW_SHARE = 0.01;
 export const USUAL_CONFIDENCE = 0.95;
 
 export interface Counted {
-  /** The slow samples. The two differ if the limit lies inside a bucket of etcd's histogram. */
+  /** The lower and upper bound on the number of slow samples. They differ if the limit lies inside a histogram bucket. */
   readonly surely: number;
   readonly possibly: number;
-  /** A pass if at most 1 % can have been slow. A fail if more certainly were, and that is no chance. */
+  /** Pass if at most 1% of samples can be slow. Fail if significantly more than 1% are certainly slow. */
   readonly verdict: Verdict;
   /** More samples are unlikely to change the verdict. */
   readonly isSure: boolean;
-  /** It is inconclusive, and stays so with more samples, because too many lie in the bucket of the limit. */
+  /** The verdict is inconclusive because too many samples share a bucket with the limit. More samples will not help. */
   readonly isInBucket: boolean;
   readonly passConfidence: number;
 }
 
 /**
- * A slower sample never improves the verdict. `confidence` is that of an interval with two ends. `weight`: what one sample counts
- * towards it, if neighbouring ones are not independent.
+ * Judges a count of slow samples. A slower sample never improves the verdict. `confidence` is two-sided. `weight` discounts samples that
+ * are not independent.
  */
 export function judgeCount(
   [surely, possibly]: Bounds,
@@ -48,7 +48,7 @@ export function judgeP99(latency: Latency, limitMs: number, confidence?: number)
   return judgeCount(slowCount(latency, limitMs), latency.count, confidence);
 }
 
-/** For a measurement that speaks of more time than it watched, so that its pass must be sure too. */
+/** Returns a verdict that also needs statistical confidence to pass, for results that predict beyond the measured period. */
 export function sureVerdict(latency: Latency, limitMs: number, confidence?: number): Verdict {
   const { verdict, isSure } = judgeP99(latency, limitMs, confidence);
   return isSure ? verdict : 'inconclusive';
@@ -58,14 +58,14 @@ function leastMsAt(latency: Latency, rank: number): number {
   return stepsOf(latency).find(({ count }) => (rank -= count) <= 0)?.fromMs ?? 0;
 }
 
-/** The limits for which the verdict on these timed samples is not sure. Null if no limit would be a sure pass. */
+/** Returns the confidence interval of the p99 of individually timed samples, or null if it has no upper bound. */
 export function p99IntervalMs(latency: Latency, confidence: number): [number, number] | null {
   if (latency.count === 0) return null;
   const { lower, upper } = quantileRanks(latency.count, 1 - SLOW_SHARE, 1 - confidence);
   return upper > latency.count ? null : [lower === 0 ? 0 : leastMsAt(latency, lower), leastMsAt(latency, upper)];
 }
 
-/** The time that the samples would certainly have to save for a p99 within the limit: all together, and the one at the p99. */
+/** Returns the minimum time that would have to be removed to bring the p99 within the limit: in total, and from the sample at the p99. */
 export function excessTime(latency: Latency, limitMs: number): { totalMs: number; longestMs: number } {
   const judged = Math.ceil((1 - SLOW_SHARE) * latency.count);
   const p99Ms = leastMsAt(latency, judged);
@@ -75,7 +75,7 @@ export function excessTime(latency: Latency, limitMs: number): { totalMs: number
     left -= taken;
     return taken * Math.max(0, fromMs - limitMs);
   });
-  // etcd's sum can prove more than its buckets. The slowest 1 % may keep their time.
+  // The histogram's sum can give a tighter bound than its buckets. The slowest 1% are allowed to stay slow.
   const keptMs = (latency.count - judged) * (stepsOf(latency).at(-1)?.toMs ?? 0) || 0;
   const bySumMs = totalMs(latency)[0] - keptMs - judged * limitMs;
   return { totalMs: Math.max(byStepsMs, bySumMs), longestMs: p99Ms - limitMs };

@@ -1,4 +1,4 @@
-/** Hands a measured probe to the checks, and chooses what helps. */
+/** Applies the disk checks to a measured probe, and selects remedies. */
 import { definedOf } from '../../../common/base/defined.ts';
 import type { Band, Latency, Probe, Verdict } from '../../results/run/index.ts';
 import { spaceFor } from '../sizing.ts';
@@ -15,18 +15,18 @@ import { type Window, WINDOW_S } from './windows.ts';
 export interface MeasuredProbe {
   readonly document: Measured;
   readonly observations: Observations;
-  /** Their `walFsyncMs` are the syncs that the budget is about. */
+  /** The windows to check. Their `walFsyncMs` holds the latency that the budget applies to. */
   readonly windows: readonly Window[];
-  /** The time that the recipe had, and the flag that sets it in this command. */
+  /** The recipe's allotted duration, and the flag that sets it in the current command. */
   readonly duration: { readonly givenS: number; readonly flag: string };
-  /** The budget of a recipe that has its own is also the limit of the band 'healthy'. */
+  /** The recipe has its own budget, which is then also the limit of the 'healthy' band. */
   readonly hasOwnBudget?: boolean;
-  /** The recipe tells what fio would say, which counts no stall. */
+  /** The recipe reproduces a fio test, which does not fail on stalls. */
   readonly isLikeFio?: boolean;
 }
 
 export interface JudgedProbe {
-  /** The deciding one first. */
+  /** The checks, with the deciding one first. */
   readonly checks: readonly [DiskCheck, ...DiskCheck[]];
   readonly warnings: readonly ProbeWarning[];
   readonly band: Band;
@@ -34,18 +34,18 @@ export interface JudgedProbe {
   readonly secondsToDecide: number | null | undefined;
   /** A stall that would fail the disk, if the recipe counted it. */
   readonly uncounted: DiskCheck | undefined;
-  /** What a pass did not see. */
+  /** What a passing probe did not test. */
   readonly unseen: 'commits' | 'rare-stalls' | undefined;
 }
 
-/** Assumed: long enough for the burst credits of small cloud volumes to end. */
+/** Assumed to be long enough to exhaust the burst credits of small cloud volumes. */
 export const THOROUGH_S = 6 * WINDOW_S;
 
 export function limitsOf(
   probe: Pick<Measured, 'budgetMs' | 'budget' | 'confidence' | 'isStrict' | 'liveEtcd'>,
 ): DiskLimits & { readonly confidence: number } {
   const { budgetMs, budget, confidence, isStrict, liveEtcd } = probe;
-  // The syncs of a running etcd already speak of a long time.
+  // A running etcd's own metrics already cover a long period.
   const isForecast = liveEtcd?.verdict !== 'pass';
   return { thresholds: thresholdsFor(budgetMs, budget?.source), confidence, isStrict, isForecast };
 }
@@ -76,7 +76,7 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
     checks: [worst, ...checks.slice(1)],
     warnings: warnings.map((one) => (one.id === 'cpu-wait' && isSlowAnyway ? { id: 'some-cpu-wait' } : one)),
     band: bandOf(p99Ms, hasOwnBudget ? thresholdsFor(document.budgetMs) : DEFAULT_THRESHOLDS),
-    // Below an answer that is in doubt, the cause of a lesser check would be taken for the cause of that answer.
+    // If an external factor makes the verdict inconclusive, the cause of a lesser check would be mistaken for its reason.
     cause: (worst.verdict === 'fail' || worst.outside ? [worst] : checks).find(({ cause }) => cause)?.cause,
     secondsToDecide: lacksSamples(worst) ? (isWhole(measured) ? null : WINDOW_S) : undefined,
     uncounted: stall?.verdict === 'fail' ? stall : undefined,
@@ -84,7 +84,7 @@ export function judgeProbe(measured: MeasuredProbe): JudgedProbe {
   };
 }
 
-/** The waits of the probe and the stops of its machine add up. The larger of the two is named. */
+/** Adds up the probe's CPU waits and steal time, and attributes the doubt to the larger of the two. */
 function withLostTime(doubt: Doubt, { observations, document }: MeasuredProbe): Doubt {
   if (doubt.code !== 'cpu-wait' && doubt.code !== 'steal-time') return doubt;
   const { cpuWaitShare, stolenShare } = observations;
@@ -93,7 +93,7 @@ function withLostTime(doubt: Doubt, { observations, document }: MeasuredProbe): 
   return { ...doubt, code, excuses: { share, totalMs: 1000 * share * (document.durationS ?? 0) } };
 }
 
-/** Without a plan, a volume fails only if it cannot even hold the smallest quota for a stated size. */
+/** Without a plan, free space fails only if the volume cannot hold the smallest quota for a size that the user specified. */
 export function volumeFigures({
   plan,
   database,
@@ -109,19 +109,19 @@ export function volumeFigures({
   };
 }
 
-/** No window is longer, so a longer probe would not decide either. */
+/** Whether the probe covered a full window, in which case a longer probe would not be more conclusive. */
 function isWhole({ document, duration }: MeasuredProbe): boolean {
   const { partial, durationS = 0 } = document;
   return (partial ? durationS : Math.max(duration.givenS, durationS)) >= WINDOW_S - 1;
 }
 
-/** Beside a running etcd, a probe may make no commits, but reads those of that etcd. */
+/** Returns what the probe did not test. Next to a running etcd it makes no commits, but reads that etcd's commit latency. */
 function unseenBy({ backendCommitMs, liveEtcd, load, durationS = 0 }: Measured): JudgedProbe['unseen'] {
   if ((backendCommitMs ?? liveEtcd) === undefined) return 'commits';
   return load !== undefined && durationS < THOROUGH_S - 1 ? 'rare-stalls' : undefined;
 }
 
-/** The remedy of the table, unless the probe knows a better one. */
+/** Replaces the check's default remedy if the probe has a more specific one. */
 function withRemedy(check: DiskCheck, measured: MeasuredProbe): DiskCheck & { readonly cause?: DiskCause | undefined } {
   const { document, observations } = measured;
   if (lacksSamples(check) && !isWhole(measured)) return { ...check, remedy: 'probe-longer' };
@@ -129,13 +129,13 @@ function withRemedy(check: DiskCheck, measured: MeasuredProbe): DiskCheck & { re
   if (check.doubt === 'not-measured' && check.unit !== 'ms')
     return { ...check, remedy: document.liveEtcd ? 'disk-without-etcd' : 'measure-speed' };
   if (check.unit !== 'ms' || check.remedy === undefined || check.outside) return check;
-  // A trait that was measured without enough CPU time is no cause.
+  // Microbenchmarks that ran under CPU contention cannot identify a cause.
   const isBusy = observations.cpuWaitShare > DEFAULT_THRESHOLDS.probeCpuWait.value;
   const cause = isBusy ? undefined : diskCause(document, check);
   return { ...check, cause, remedy: cause?.remedy ?? check.remedy, hasNoReserve: lacksSamples(check) };
 }
 
-/** What the syncs of a running etcd since its start say. Its commits can fail the disk, but a pass does not wait for more of them. */
+/** Judges a running etcd's latencies since startup. Slow commits can fail the disk, but a pass does not need many commit samples. */
 export function liveVerdict(
   timings: { readonly walFsyncMs: Latency; readonly backendCommitMs?: Latency },
   probe: Pick<Probe, 'confidence' | 'isStrict'> & Pick<Measured, 'budgetMs'>,

@@ -1,4 +1,4 @@
-/** What passes between the table of checks, its rules, and those who hand it figures. */
+/** Types shared by the disk checks and their callers. */
 import type { Probe, Verdict, Sizing } from '../../results/run/index.ts';
 import type { Shortage } from '../cpu-waits.ts';
 import type { Ruling } from '../ruling.ts';
@@ -6,7 +6,7 @@ import type { Ruling } from '../ruling.ts';
 export type CheckId =
   'safety' | 'size' | 'throughput' | 'iops' | 'stall' | 'wal-fsync' | 'backend-commit' | 'write-wait';
 
-/** Why a check can be inconclusive. The compiler asks for the words of a new one. */
+/** Reasons why a check can be inconclusive. A new code does not compile until it has a message. */
 export type DoubtCode =
   | 'not-measured'
   | 'few-samples'
@@ -35,7 +35,7 @@ export type DoubtCode =
   | 'fio-near-limit'
   | 'probe';
 
-/** These are worded from their figures: the waits for a CPU, or the members that shared the disk. */
+/** Doubts whose messages include measured values: CPU waits, or the number of members that shared the disk. */
 export type MeasuredDoubt = 'cpu' | 'cpu-stall' | 'shared';
 
 export type DiskRemedy =
@@ -55,38 +55,38 @@ export type DiskRemedy =
   | 'longer-load'
   | 'shared';
 
-/** Time that was lost: all together, at once, and as a share of the whole. */
+/** Lost time: the total, the longest single wait, and the share of the whole period. */
 export type LostTime = Partial<Record<'totalMs' | 'longestMs' | 'share', number>>;
 
-/** A reason not to believe a figure. It can only make its own checks inconclusive. Its code is also that of its remedy. */
+/** A reason to distrust a measurement. It can only make the listed checks inconclusive. Its code also identifies its remedy. */
 export interface Doubt {
   readonly code: DoubtCode | MeasuredDoubt;
   readonly checks: readonly CheckId[];
   readonly rulesOut: readonly Verdict[];
-  /** It excuses a miss only if the limit can be met without this time. */
+  /** The doubt applies to a failure only if the limit could have been met without this lost time. */
   readonly excuses?: LostTime;
   readonly shortage?: Shortage | undefined;
   /** How many members shared the disk. */
   readonly members?: number;
 }
 
-/** What is known to keep synced data from being durable. */
+/** A known reason why synced data is not durable. */
 export type Unsafe = Ruling<'no-barrier', { option: string }> | Ruling<'no-flush', { flushes: number; syncs: number }>;
 
-/** What a rule finds. `doubt` counts only if the verdict is inconclusive. */
+/** The result of one rule. `doubt` applies only if the verdict is inconclusive. */
 export interface Found extends Pick<Ruling, 'measured' | 'needed'> {
   readonly verdict: Verdict;
   readonly doubt?: Doubt['code'] | undefined;
   readonly remedy?: DiskRemedy | Doubt['code'] | Unsafe['id'] | undefined;
   readonly isWarning?: true | undefined;
-  /** `needed` is what it should reach, and no limit. */
+  /** `needed` is a target, not a hard limit. */
   readonly isTarget?: boolean;
   readonly isSure?: boolean;
-  /** Of the samples, or of the time. */
+  /** The fraction of samples, or of time, over the limit. */
   readonly slowShare?: number;
-  /** The figure, or the share, is only a bound. */
+  /** Set if the value or share is only a bound. */
   readonly bound?: 'over' | 'up to';
-  /** By how much the limit was certainly missed. */
+  /** A lower bound on how far the limit was exceeded. */
   readonly excess?: LostTime;
   readonly unsafe?: Unsafe;
   /** The sizing that the volume is too small for. */
@@ -95,11 +95,11 @@ export interface Found extends Pick<Ruling, 'measured' | 'needed'> {
 
 export type DiskCheck = Ruling<CheckId, Found> & {
   readonly source: string;
-  /** A doubt that did not come from the figure itself. */
+  /** A doubt that comes from the environment, not from the measurement itself. */
   readonly outside?: Doubt;
-  /** More samples would not decide it. */
+  /** The result is so close to the limit that more samples would not make it conclusive. */
   readonly hasNoReserve?: boolean;
-  /** What helps if the check fails, even while `remedy` is that of a doubt. */
+  /** The remedy for a failure, even when `remedy` addresses a doubt instead. */
   readonly usualRemedy?: DiskRemedy | undefined;
 };
 

@@ -1,4 +1,4 @@
-/** Whether a disk stood still long enough to cost a leader. A percentile hides that: a stall is one sync in thousands. */
+/** Detects stalls that are long enough to trigger a leader election. Percentiles hide them, because a stall is one fsync in thousands. */
 import type { Settings } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
@@ -13,7 +13,7 @@ export function stallLimitMs({ heartbeatIntervalMs, electionTimeoutMs }: Timeout
   return (electionTimeoutMs ?? electionDefault.value) - (heartbeatIntervalMs ?? heartbeatDefault.value);
 }
 
-/** It held back a heartbeat, so it is worth naming. */
+/** Whether an operation took long enough to delay a heartbeat. */
 export function isStall(durationMs: number): boolean {
   return durationMs >= DEFAULT_THRESHOLDS.heartbeatDefault.value;
 }

@@ -1,25 +1,25 @@
-/** Which step of a probe with several the verdict is about. */
+/** Selects the step that determines the verdict of a multi-step probe. */
 import { type Latency, type Probe, slowestOf, worstFirst } from '../../results/run/index.ts';
 
 type Rung = NonNullable<Probe['ladder']>[number];
 type Phase = NonNullable<Probe['phases']>[number];
 
-/** Assumed: a disk that does this share of the syncs keeps up with their rate. */
+/** A disk that completes this share of the scheduled fsyncs is assumed to sustain the rate. */
 const REACHED_SHARE = 0.98;
 
 export function isRateHeld(rung: Pick<Rung, 'ratePerS' | 'achievedPerS' | 'responseMs'>, budgetMs: number): boolean {
   return (rung.responseMs.p99 ?? Infinity) < budgetMs && rung.achievedPerS >= REACHED_SHARE * rung.ratePerS;
 }
 
-/** The highest rate that passed, otherwise the lowest. */
+/** Returns the highest rate that passed, or the lowest rate if none did. */
 export function judgedRung(rungs: readonly Rung[]): Rung | undefined {
   const falling = rungs.toSorted((a, b) => b.ratePerS - a.ratePerS);
   return falling.find((rung) => rung.withinBudget && rung.verdict === 'pass') ?? falling.at(-1);
 }
 
 /**
- * The worst phase, with the slowest commits. Whoever names neighbours asks about them too; otherwise the verdict is about the member alone.
- * Of equal phases, the one with the most other work counts.
+ * Returns the worst phase, and the slowest commits. Phases with competing I/O count only if the user selected neighbours. Ties go to the
+ * phase with the most competing I/O.
  */
 export function judgedPhase(
   phases: readonly Phase[],

@@ -1,4 +1,4 @@
-/** What a stored probe says. Nothing here changes its verdict. */
+/** Derives values from a stored probe, without changing its verdict. */
 import { type Check, checksOf, type Probe, worstFirst, type Latency, emptyLatency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import { CHECKS, judgeDisk, OWN_DOUBTS } from './checks.ts';
@@ -8,7 +8,7 @@ import { doubtsFor } from './warnings.ts';
 
 const ETCD_BUDGET_MS = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value;
 
-/** A stall that met a commit, or another step, can meet the WAL next time. */
+/** Returns the longest operation in any step. A stall that hit a commit or another step could hit the WAL next time. */
 export function longestProbedMs(probe: Omit<Probe, 'verdict' | 'band'>): number {
   const { stalls, longestSync, compaction, phases = [] } = probe;
   const parts = [probe, ...phases, ...(compaction ? [compaction] : [])];
@@ -18,27 +18,28 @@ export function longestProbedMs(probe: Omit<Probe, 'verdict' | 'band'>): number 
 }
 
 /**
- * The check that a saved model must keep, so that no other command passes a disk that its probe did not, or fails one that it doubted.
- * etcd's budget counts, whichever was given. Size and speed are kept as figures, because another plan has other needs.
+ * Returns the check that a saved model must carry, so that other commands cannot pass a disk that did not pass its probe, or fail one that
+ * was inconclusive. etcd's limit applies regardless of --budget. Size, IOPS and throughput are stored as values instead, because another
+ * plan has other requirements.
  */
 export function objection(probe: Probe): Check | DiskCheck | undefined {
   const checks = checksOf(probe).filter((check) => !isKeptAsFigure(check));
   const isEtcdBudget = (probe.budgetMs ?? ETCD_BUDGET_MS) === ETCD_BUDGET_MS;
   const own = isEtcdBudget ? checks : checks.filter(({ id }) => CHECKS[id as CheckId]?.unit !== 'ms');
-  // The fio recipes count no stall.
+  // The fio recipes have no stall check.
   const isComplete = isEtcdBudget && own.some(({ id }) => id === 'stall');
   const [worst] = worstFirst([...own, ...(isComplete ? [] : checksForEtcd(probe))]);
   return worst?.verdict === 'pass' ? undefined : worst;
 }
 
-/** Unless the figure itself is not to be believed. */
+/** Whether the model stores this check's measured value instead of its verdict. An unreliable value does not qualify. */
 function isKeptAsFigure({ id, doubt }: Check): boolean {
   return ['size', 'iops', 'throughput'].includes(id) && (doubt === undefined || OWN_DOUBTS.includes(doubt));
 }
 
 function checksForEtcd(probe: Probe): DiskCheck[] {
   const { walFsyncMs, backendCommitMs, writeWaitMs, slowestPeriod, confidence, isStrict, warnings } = probe;
-  // The waits were weighed against the probe's own limits, and only those that excused something count here.
+  // CPU waits were evaluated against the probe's own limits, so count only those that made it inconclusive.
   const codes = warnings.filter((one) => one.rulesOutVerdict ?? one.code !== 'steal-time').map(({ code }) => code);
   const [longestMs, doubts] = [longestProbedMs(probe), doubtsFor(codes)];
   const whole = { walFsyncMs, backendCommitMs, writeWaitMs, longestMs: [longestMs, longestMs] as const, doubts };
@@ -46,13 +47,13 @@ function checksForEtcd(probe: Probe): DiskCheck[] {
   return judgeDisk([whole, ...(slowest ? [slowest] : [])], { confidence, isStrict, isForecast: true });
 }
 
-/** The latency that the verdict is about. */
+/** Returns the latency that the probe's p99 check applies to. */
 export function judgedLatency(probe: Probe): Latency {
   if (probe.recipe === 'backend') return probe.backendCommitMs ?? emptyLatency();
   return judgedRung(probe.ladder ?? [])?.responseMs ?? probe.walFsyncMs;
 }
 
-/** The neighbours with which the WAL fails, although it does not fail without them. */
+/** Returns the neighbours that make the WAL check fail when it would not fail without them. */
 export function harmfulNeighbours(phases: Readonly<NonNullable<Probe['phases']>>): string[] {
   const member = phases.find((phase) => phase.beside.length === 1);
   if (member === undefined || member.verdict === 'fail') return [];

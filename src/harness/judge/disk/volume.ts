@@ -1,15 +1,15 @@
-/** Whether a volume is safe, and has the size and the speed that are needed, whatever its latency. */
+/** The checks that do not depend on latency: durability, free space, IOPS and throughput. */
 import type { MeasuredRun, Resources, Sizing } from '../../results/run/index.ts';
 import type { Found, Unsafe } from './shapes.ts';
 import type { Window } from './windows.ts';
 import { PAGE_BYTES } from './writes.ts';
 
 export interface VolumeFigures {
-  /** What is known against it. Null if nothing is. No test can show more than that. */
+  /** A known durability problem, or null if none was found. No test can prove durability. */
   readonly unsafe?: Unsafe | null | undefined;
-  /** `sizeBytes` is what etcd can have of the volume. What is absent was not measured. */
+  /** The measured resources. `sizeBytes` is the space available to etcd. Absent values were not measured. */
   readonly has?: Partial<Resources>;
-  /** With less it fails. */
+  /** The volume fails if it has less than this. */
   readonly minimum?: Partial<Resources> | undefined;
   /** A volume that reaches `minimum`, but cannot hold this quota, gets a warning. */
   readonly recommended?: Sizing | undefined;
@@ -33,7 +33,7 @@ export function judgeSpeed({ has = {}, minimum = {} }: VolumeFigures, key: 'iops
   if (needed === undefined) return undefined;
   if (measured === undefined) return { verdict: 'inconclusive', needed, doubt: 'not-measured' };
   const verdict = measured >= needed ? 'pass' : measured < MEASURED_SHARE * needed ? 'fail' : 'inconclusive';
-  // Writes of one page also wait for a limit of throughput, so too low a limit hides how many of them the volume allows.
+  // Single-page writes are also throttled by a throughput limit, so a low one hides the volume's real IOPS.
   const { mibPerS = Infinity } = has;
   const isHidden = key === 'iops' && mibPerS < minimum.mibPerS! && measured * PAGE_BYTES >= (mibPerS * 2 ** 20) / 2;
   const found = {
@@ -55,13 +55,13 @@ export function judgeSafety({ unsafe, doubts = [] }: VolumeFigures & Window): Fo
 /** Source: ext4(5), btrfs(5), and the kernel's documentation of f2fs and overlayfs. */
 const UNSAFE_OPTIONS = ['nobarrier', 'barrier=0', 'fsync_mode=nobarrier', 'volatile', 'fsync=volatile'];
 
-/** Undefined if the mount passes syncs on to the disk. */
+/** Returns the mount option that disables flushes, if there is one. */
 export function unsafeMount(options: readonly string[] = []): Unsafe | undefined {
   const option = options.find((one) => UNSAFE_OPTIONS.includes(one));
   return option === undefined ? undefined : { id: 'no-barrier', option };
 }
 
-/** The volume of members that were started for a run. */
+/** Checks the mount options of the volume on which a run started its members. */
 export function unsafeVolume({ target }: Pick<MeasuredRun, 'target'>): Unsafe | undefined {
   return unsafeMount(target.volume?.mountOptions?.split(','));
 }

@@ -1,4 +1,4 @@
-/** What a probe notices beside the latencies. Most of it is only a warning. Some of it is a doubt about certain checks. */
+/** Warnings about a probe's environment. Some of them also make specific checks inconclusive. */
 import type { Probe, Volume } from '../../results/run/index.ts';
 import type { Ruling } from '../ruling.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
@@ -21,20 +21,20 @@ export interface Observations {
     >;
   };
   readonly samples: number;
-  /** The step that still went on when the probe was stored. */
+  /** The step that was still running when the probe was saved. */
   readonly unfinishedStep?: string;
   readonly isInterrupted?: boolean | undefined;
   /** Whether the interval of the p99 has an upper bound. */
   readonly bounded: boolean;
   readonly medianUs: number;
   readonly clockStepUs: number;
-  /** The share of the time that the measuring thread waited for a processor. */
+  /** The fraction of time that the measuring thread was waiting for CPU. */
   readonly cpuWaitShare: number;
-  /** The share of the time that the hypervisor ran other machines on these CPUs. */
+  /** The fraction of CPU time lost to steal time. */
   readonly stolenShare: number;
-  /** How the CPUs that the probe may run on were used, on average. Undefined if the kernel does not tell. */
+  /** Average use of the CPUs available to the probe. Undefined if the kernel does not report it. */
   readonly cpuUse?: CpuUse | undefined;
-  /** The files got their size without fallocate. */
+  /** The files were sized with truncate instead of fallocate. */
   readonly truncated: boolean;
   readonly platform: string;
   readonly during: { readonly flushes: number | undefined } | undefined;
@@ -47,10 +47,10 @@ export interface Observations {
 
 interface WarningRule {
   readonly applies: (seen: Observations) => unknown;
-  /** A figure that the observations do not have as they stand. */
+  /** Computes a value for the warning that is not directly in the observations. */
   readonly measure?: (seen: Observations) => number;
   readonly doubt?: Omit<Doubt, 'code'>;
-  /** An explanation is not among the things to do. A remark is about what nobody can change. */
+  /** An explanation is left out of the next steps. A remark describes something that the user cannot change. */
   readonly role?: 'explanation' | 'remark';
 }
 
@@ -102,19 +102,19 @@ const WARNINGS = {
       before && (before.busyShare > LIMITS.deviceBusy.value || before.writesPerS > LIMITS.deviceWrites.value),
   },
   unfinished: { role, doubt: { checks: OF_TIME, rulesOut: ['pass', 'fail'] }, applies: (seen) => seen.unfinishedStep },
-  // The part that was not measured could have failed any check of time. A failure that is already certain stands.
+  // The unmeasured remainder could have failed any timing check. A failure that is already certain stands.
   interrupted: {
     role,
     doubt: { checks: [...OF_TIME, 'stall'], rulesOut: ['pass', 'inconclusive'] },
     applies: ({ isInterrupted, unfinishedStep }) => isInterrupted && unfinishedStep === undefined,
   },
-  // Only the probe's own waits excuse a miss. Whether the storage stack waited for a CPU too is unknown.
+  // Only the probe's own CPU waits can explain a failure. It is unknown whether the storage stack also waited for CPU.
   'cpu-saturated': {
     role,
     applies: ({ cpuUse }) => cpuUse && cpuUse.idleCpus < LIMITS.freeCpus.value && cpuUse.otherCpus > cpuUse.ownCpus,
   },
   'cpu-wait': { role, doubt: NOT_SLOW, applies: ({ cpuWaitShare }) => cpuWaitShare > LIMITS.probeCpuWait.value },
-  // Takes the place of `cpu-wait` if the disk fails without those waits too.
+  // Replaces `cpu-wait` if the disk would fail even without the CPU waits.
   'some-cpu-wait': { role, applies: () => false },
   'steal-time': { role, doubt: NOT_SLOW, applies: ({ stolenShare }) => stolenShare > LIMITS.cpuStopped.value },
   'cgroup-limit': { applies: ({ facts }) => facts.limits.length > 0 },
@@ -130,7 +130,7 @@ const WARNINGS = {
   'live-etcd-differs': { doubt: NOT_FAST, applies: ({ live }) => live?.verdict === 'fail' },
 } satisfies Record<string, WarningRule>;
 
-/** Its figures are the observations. */
+/** A warning code. Its message takes the values from the observations. */
 export type ProbeWarning = Ruling<keyof typeof WARNINGS>;
 
 const RULES = new Map<string, WarningRule>(Object.entries(WARNINGS));
@@ -163,7 +163,7 @@ function hasWriteBackCache({ facts }: Observations): boolean {
   return facts.disks.some((disk) => disk.writeCache === 'write back');
 }
 
-/** A mount option that keeps the flushes away has its own fix. */
+/** Detects a write-back cache that is rarely flushed. A mount option that disables flushes is reported separately. */
 function lacksFlushes(seen: Observations): boolean {
   const isRare = (seen.during?.flushes ?? Infinity) < LIMITS.flushesPerSync.value * seen.syncs;
   return isRare && hasWriteBackCache(seen) && !unsafeMount(seen.facts.mount?.options);

@@ -1,11 +1,11 @@
-/** A disk is judged by its worst five minutes, because a bad period vanishes in the percentiles of a longer time. */
+/** A disk is judged by its worst five-minute window, because percentiles over a longer time hide a bad period. */
 import type { HeldUp, Latency } from '../../results/run/index.ts';
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 import type { Bounds } from './bounds.ts';
 import type { Doubt } from './shapes.ts';
 
 export const WINDOW_S = DEFAULT_THRESHOLDS.alertWindow.value;
-/** Windows overlap, so that a bad period is not cut in two. Assumed: a thirtieth of a window makes no difference. */
+/** Windows overlap so that a bad period is not split in two. A step of 1/30 of a window is assumed to be fine enough. */
 export const WINDOW_STEP_S = 10;
 
 export interface Period {
@@ -14,16 +14,16 @@ export interface Period {
 }
 
 /**
- * What one member, or a probe in its place, saw. Leave out what a source cannot measure. What it should have measured and did not is an
- * empty Latency. The period is left out if it is the whole time.
+ * The measurements of one member or probe over a period. Omit metrics that the source cannot measure, and use an empty Latency for those
+ * that it should have measured but did not. Omit the period if the window covers the whole measurement.
  */
 export interface Window extends Partial<Period> {
   readonly member?: string | undefined;
   readonly walFsyncMs?: Latency | undefined;
   readonly backendCommitMs?: Latency | undefined;
-  /** Of the same kind and disk, from another time. They count if its own are too few to decide. */
+  /** Comparable commits on the same disk from other periods. They are used if the window has too few of its own. */
   readonly otherCommitsMs?: readonly Latency[] | undefined;
-  /** A probe times it. Of a histogram, `heldUp` tells what it proves. */
+  /** Write latency with queueing, as timed by a probe. For histograms, `heldUp` provides bounds instead. */
   readonly writeWaitMs?: Latency | undefined;
   readonly heldUp?: HeldUp | undefined;
   /** The longest sync or commit. */
@@ -31,7 +31,7 @@ export interface Window extends Partial<Period> {
   readonly doubts?: readonly Doubt[];
 }
 
-/** Each row of `slices` that just covers five minutes. They are in order of time. Empty if all of them together are no longer than that. */
+/** Groups chronologically ordered slices into overlapping five-minute windows. Returns none if all slices fit into one window. */
 export function windowsOf<Slice extends Period>(slices: readonly Slice[]): (Period & { readonly slices: Slice[] })[] {
   const windows: (Period & { slices: Slice[] })[] = [];
   let first = 0;

@@ -1,26 +1,26 @@
 /**
- * What the etcd of a Kubernetes cluster writes to its database once it has been compacted, so that bbolt's free pages lie all over the
- * file. The probe writes this, and a plan orders for it. A commit is a list of device writes, each as its number of adjacent pages.
+ * Models the backend writes of a Kubernetes etcd after compaction has scattered bbolt's free pages across the file. The probe reproduces
+ * these writes, and plans size disks for them. A commit is a list of device writes, each given as a number of adjacent pages.
  *
- * Source: strace of etcd 3.6.16 under Kubernetes 1.34 with rollouts and Jobs, on files of 80 MB to 1.2 GB; see docs/validation.md.
- * etcd's backend/backend.go and mvcc/kvstore_compaction.go have the intervals.
+ * Source: strace of etcd 3.6.16 under Kubernetes 1.34 with rollouts and Jobs, on files of 80 MB to 1.2 GB; see docs/validation.md. The
+ * intervals are from etcd's backend/backend.go and mvcc/kvstore_compaction.go.
  */
 import { DEFAULT_THRESHOLDS } from '../thresholds.ts';
 
 export const PAGE_BYTES = 4096;
 export const BACKEND_COMMITS_PER_S = 10;
-/** The data, and the journal of the filesystem. Source: counted on EBS; see the catalogue of disks. */
+/** Each fsync writes the data and the filesystem journal. Source: counted on EBS; see the disk model catalog. */
 export const DEVICE_WRITES_PER_SYNC = 2.13;
-/** Leaves are not full. */
+/** Storage overhead, because bbolt's leaf pages are not full. */
 const STORED_BYTES_PER_BYTE = 1.15;
-/** The last leaf is also written again. */
+/** Write amplification, because a commit also rewrites the last leaf page. */
 const LEAF_BYTES_PER_BYTE = 1.4;
-/** A longer write counts as several. Source: AWS, "Amazon EBS I/O characteristics": 256 KiB. */
+/** Larger writes count as several I/Os. Source: AWS, "Amazon EBS I/O characteristics": 256 KiB. */
 export const MOST_WRITE_PAGES = 64;
-/** Each commit rewrites the pages above the last leaf. */
+/** Each commit rewrites the branch pages above the last leaf. */
 const REWRITTEN_PAGES = [1, 1, 1, 1];
 
-/** A rollout or a storm of Jobs. It ends before the compaction, which starts at half of a cycle. Assumed: ten seconds of a minute. */
+/** A write burst, such as a rollout, assumed to last ten seconds per minute. It ends before the compaction starts at mid-cycle. */
 export const BURST = { everyS: 60, fromS: 10, lengthS: 10 };
 
 /** A compaction reads 1,000 revisions, commits, and sleeps. */
@@ -28,18 +28,18 @@ const BATCH_REVISIONS = 1000;
 export const BATCH_SLEEP_MS = 10;
 /** Source: the mix of objects that `plan` assumes. */
 const DATABASE_BYTES_PER_REVISION = 3900;
-/** Among old revisions it removes a few, each from a leaf of its own. */
+/** A batch of old revisions removes only a few, each from a different leaf. */
 const OLD_BATCH = [2, 1];
-/** Among those of the last two intervals it removes most, and rewrites the leaves in which some stay. */
+/** A batch from the last two intervals removes most revisions, and rewrites the leaves that still hold some. */
 const RECENT_BATCH_WRITES = [35, 120, 50, 70, 90];
 export const LARGE_COMMIT_WRITES = Math.max(...RECENT_BATCH_WRITES);
 const MOST_LEAF_PAGES = 4;
-/** Those batches, for each 1,000 writes of an interval. */
+/** The number of recent batches per 1,000 writes in an interval. */
 const RECENT_BATCHES = 2;
 
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
 
-/** What a load leaves in a database: kube-apiserver keeps between one and two intervals of history. */
+/** Estimates the size of a workload's revision history. kube-apiserver keeps between one and two compaction intervals. */
 export function historyBytes(bytesPerS: number): number {
   return Math.ceil(2 * INTERVAL_S * bytesPerS * STORED_BYTES_PER_BYTE);
 }
@@ -47,7 +47,7 @@ export function historyBytes(bytesPerS: number): number {
 export interface CompactionSize {
   /** Batches of old revisions. */
   readonly batches: number;
-  /** Batches of recent ones. */
+  /** Batches of recent revisions. */
   readonly rewrites: number;
 }
 
@@ -61,7 +61,7 @@ export function compactionOf(databaseBytes: number, writesPerS: number): Compact
   return { batches: Math.max(0, all - rewrites), rewrites };
 }
 
-/** What the compaction adds to its commit number `i`. The large ones come first, so that a probe which is cut short has them. */
+/** Returns the writes that a compaction adds to its commit number `i`. Large commits come first, so that a short probe includes them. */
 export function batchPages({ rewrites }: CompactionSize, i: number): readonly number[] {
   if (i >= rewrites) return OLD_BATCH;
   return Array.from(
@@ -70,7 +70,10 @@ export function batchPages({ rewrites }: CompactionSize, i: number): readonly nu
   );
 }
 
-/** The commit that holds so many new bytes. They go into the gaps that the last compaction left, and a heavier load leaves wider ones. */
+/**
+ * Returns the writes of a commit with `bytes` of new data. They fill the gaps left by the last compaction, which are wider under a heavier
+ * workload.
+ */
 export function commitPages(bytes: number): number[] {
   const pages = Math.ceil((bytes * LEAF_BYTES_PER_BYTE) / PAGE_BYTES);
   const gapPages = Math.min(MOST_WRITE_PAGES, Math.ceil(Math.sqrt(pages)));
@@ -78,7 +81,7 @@ export function commitPages(bytes: number): number[] {
   return [...REWRITTEN_PAGES, ...Array.from({ length }, (_, i) => Math.min(gapPages, pages - i * gapPages))];
 }
 
-/** Device writes and their pages. A plan computes with means, so they need not be whole. */
+/** A number of device writes and pages. Plans use means, so the values may be fractional. */
 export interface Size {
   readonly writes: number;
   readonly pages: number;
@@ -98,12 +101,13 @@ export const RECENT_BATCH_SIZES: readonly Size[] = Array.from({ length: 18 }, (_
   return { writes, pages: (writes * (1 + MOST_LEAF_PAGES)) / 2 };
 });
 
-/** Encoding and writing the entries of a sync, and the way to the next one. */
+/** The time between two fsyncs, spent encoding and writing entries. */
 const BETWEEN_SYNCS_S = 0.0002;
 
 /**
- * Writes that arrive during a sync share the next one. If none arrived, the log waits for the next write. Writes come at random, and the
- * times of syncs differ so much that they are nearly exponential, which makes such a wait likelier than after equal syncs.
+ * Estimates the fsync rate under group commit. Writes that arrive during an fsync share the next one; if none arrived, the WAL waits for
+ * the next write. Arrivals are random and fsync latencies are nearly exponential, which makes an idle WAL more likely than constant
+ * latencies would.
  */
 export function syncsPerS(writesPerS: number, syncS: number): number {
   if (writesPerS === 0) return 0;

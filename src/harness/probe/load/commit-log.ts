@@ -1,4 +1,4 @@
-/** The commits beside a WAL: how long they took, and how long the compactions took. */
+/** Records the latency of backend commits and the duration of compactions. */
 import { batchPages } from '../../judge/disk/writes.ts';
 import { sum } from '../../results/stats/index.ts';
 import { type WeighedLatency, weighedLatency } from './compaction-weight.ts';
@@ -40,7 +40,7 @@ export function commitLog(compaction: Compaction | undefined, onCommit: (ms: num
   };
 }
 
-/** One that was cut short counts by its writes, because its large commits come first. */
+/** Counts compactions. An unfinished one counts by its share of writes, not of commits, because its large commits come first. */
 function compactionsIn(commits: number, compaction: Compaction): number {
   const whole = compaction.batches + compaction.rewrites;
   const writesIn = (length: number): number => sum(Array.from({ length }, (_, i) => batchPages(compaction, i).length));

@@ -1,6 +1,6 @@
 /**
- * A member compacts once in five minutes, and a probe compacts within its first. So the samples of a compaction are kept apart, and count
- * only by the share that it has of five minutes.
+ * A member compacts every five minutes, but a probe compacts within its first minute. Samples taken during a compaction are therefore kept
+ * separately, and weighted by the compaction's share of five minutes.
  */
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { combineLatencies, latencyFrom, latencyOf, newHistogram, recordMs } from '../../results/histogram.ts';
@@ -9,10 +9,13 @@ import { ascending } from '../../results/stats/index.ts';
 import { sampleStore } from './sample-store.ts';
 
 const INTERVAL_MS = 1000 * DEFAULT_THRESHOLDS.apiserverCompaction.value;
-/** A compaction that would never end still leaves the usual load some weight. */
+/** Caps the compaction's share, so that the normal workload keeps some weight even if a compaction never ends. */
 const MOST_SHARE = 0.9;
 
-/** `count` is fractional if the last compaction did not end. `weight` is what each of their samples counts. */
+/**
+ * Returns the compaction's share of time and the weight of each of its samples. `count` is fractional if the last compaction did not
+ * finish.
+ */
 export function compactionWeight(
   { count, totalMs }: { readonly count: number; readonly totalMs: number },
   probedMs: number,
@@ -30,7 +33,7 @@ export interface WeighedLatency {
 
 export function weighedLatency(): WeighedLatency {
   const [usual, compacting, store] = [newHistogram(), newHistogram(), sampleStore()];
-  /** So many of the samples during compactions as they have weight, with the same distribution. */
+  /** Resamples the compaction's latencies to their weighted count, preserving the distribution. */
   const picked = (weight: number): number[] => {
     const [sorted, length] = [ascending(store.values), Math.round(compacting.totalCount * weight)];
     return Array.from({ length }, (_, i) => sorted[Math.floor(((i + 0.5) * sorted.length) / length)]!);

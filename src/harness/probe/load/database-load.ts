@@ -1,4 +1,4 @@
-/** Writes the database of an aged member, as judge/disk/writes.ts describes it. */
+/** Reproduces the backend writes of a long-running member, as modeled in judge/disk/writes.ts. */
 import type { DiskFile } from '../../../common/base/disk.ts';
 import type { Random } from '../../../common/base/random.ts';
 import {
@@ -46,7 +46,7 @@ export function commitsLoad({ backend, compaction }: CommitsSpec, { nowMs, rando
       nextMs = endMs + (batch ? BATCH_SLEEP_MS : pauseMs);
       if (batch && left === 0) {
         Atomics.store(backend, COMPACTING, 0);
-        // However long it took, the usual load gets its time too.
+        // Leave time for the normal workload, however long the compaction took.
         compactAtMs = Math.max(compactAtMs + compaction!.everyMs, endMs + compaction!.firstAtMs);
       }
       return { writeMs: writtenMs - startMs, syncMs: endMs - writtenMs, switchMs: 0, bytes, isCompacting: !!batch };
@@ -55,7 +55,7 @@ export function commitsLoad({ backend, compaction }: CommitsSpec, { nowMs, rando
   };
 }
 
-/** Writes each run of pages at a random place, or all at `page`. Returns the bytes. */
+/** Returns a function that writes each run of pages at a random offset, or at `page`, and returns the bytes written. */
 function scatteredWriter(file: DiskFile, random: Random): (runs: readonly number[], page?: number) => number {
   const write = randomWriter(random);
   const places = Math.max(1, Math.floor(file.sizeBytes() / PAGE_BYTES) - MOST_WRITE_PAGES);
@@ -67,7 +67,7 @@ function scatteredWriter(file: DiskFile, random: Random): (runs: readonly number
 
 export const PAGES_PER_SCATTERED_STEP = 256;
 
-/** Fills the database, or tries the disk on it. */
+/** Fills the database file, or runs a microbenchmark on it. */
 export function databaseLoad({ work, steps }: DatabaseSpec, context: LoadContext): Load {
   const { file, step } = WORKS[work](context);
   let done = 0;
@@ -111,7 +111,7 @@ function coldReads(
   bytes: number,
   placeOf: (done: number, places: number) => number,
 ): ReturnType<Work> {
-  // A read that bypasses the cache needs memory that begins at a page, which no other buffer promises.
+  // Direct I/O needs a page-aligned buffer, and only WebAssembly memory guarantees one.
   const into = new Uint8Array(new WebAssembly.Memory({ initial: MIB / 65_536 }).buffer, 0, bytes);
   const file = files.database('read-uncached');
   const places = Math.max(1, Math.floor(file.sizeBytes() / bytes));

@@ -30,14 +30,14 @@ import { neighbourLoad } from './neighbour-load.ts';
 const BATCH_EVERY_MS = 200;
 /** Sending more at once would delay the next step. */
 const BATCH_SAMPLES = 128;
-/** For a load that pauses. Source: assumed; so rare that the syncs after a pause stay out of the p99 of a fast disk. */
+/** The pause for `pausesForBatches`. It is assumed to be rare enough that the fsyncs after it do not affect a fast disk's p99. */
 const PAUSE = { everyMs: 1000, maxMs: 100 };
 
 function send(message: LoadMessage): void {
   parentPort?.postMessage(message);
 }
 
-/** Returns how long the thread waited for a processor during its steps. */
+/** Runs the load, and returns how long the thread was waiting for CPU. */
 function run({ spec, control }: LoadWorkerData): number {
   let startMs = 0;
   const nowMs = (): number => performance.now() - startMs;
@@ -120,7 +120,7 @@ function preparedFiles(directory: string, control: Int32Array): FileSupply {
 /** The load was stopped while it waited for a file. */
 class Stopped extends Error {}
 
-/** How long this thread has waited for a processor; NaN if the kernel does not tell. Source: proc_pid_schedstat(5). */
+/** Returns this thread's total CPU wait, or NaN if the kernel does not report it. Source: proc_pid_schedstat(5). */
 function cpuWaitMs(): number {
   try {
     return Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[1]) / 1e6;

@@ -19,21 +19,21 @@ export interface AppendSpec {
   readonly schedule?: Schedule;
 }
 
-/** When writes are due. It repeats after `cycleMs`. */
+/** The arrival times of writes. The schedule repeats every `cycleMs`. */
 export interface Schedule {
   readonly chains: readonly WriteChain[];
   readonly cycleMs: number;
-  /** As in `CommitsSpec`, if commits run beside the WAL. */
+  /** The state shared with `CommitsSpec`, if backend commits run concurrently. */
   readonly backend?: Int32Array | undefined;
 }
 
-/** A sync takes no further write beyond this, so that a disk that falls behind cannot be filled. */
+/** Caps the size of a group commit, so that a probe that falls behind cannot fill the disk. */
 export const MOST_GROUP_BYTES = 16 << 20;
 
-/** Commits to a database what a WAL beside it has synced. */
+/** Commits the data that a concurrent WAL load has synced. */
 export interface CommitsSpec {
   readonly kind: 'commits';
-  /** That of a `DatabaseSpec` which has filled it. */
+  /** The directory of a database file that a `DatabaseSpec` has filled. */
   readonly directory: string;
   /** Shared with the WAL's thread: the values at `UNCOMMITTED_BYTES`, `COMMITTING` and `COMPACTING`. */
   readonly backend: Int32Array;
@@ -46,12 +46,12 @@ export interface Compaction extends CompactionSize {
 }
 
 export const UNCOMMITTED_BYTES = 0;
-/** 1 during a commit. */
+/** Index in `backend`: 1 during a commit. */
 export const COMMITTING = 1;
-/** 1 during a compaction. */
+/** Index in `backend`: 1 during a compaction. */
 export const COMPACTING = 2;
 
-/** Work on a database, which stays in its directory for the next load. */
+/** An operation on the database file, which is kept for the next load. */
 export interface DatabaseSpec {
   readonly kind: 'database';
   readonly directory: string;
@@ -68,7 +68,7 @@ export interface PagesSpec {
   readonly pagesPerCommit: number;
 }
 
-/** Another load on the same volume. */
+/** Competing I/O on the same volume. */
 export interface NeighbourSpec {
   readonly kind: 'neighbour';
   readonly directory: string;
@@ -84,13 +84,13 @@ export interface LoadSpec {
   readonly shape: LoadShape;
   /** Steps started per second. If undefined, each step starts when the last one has ended. */
   readonly ratePerS?: number;
-  /** Without a rate: the pause between two steps. */
+  /** The pause between steps, if no rate is set. */
   readonly restMs?: number;
-  /** It runs beside the measured load. */
+  /** Marks a background load that runs alongside the measured one. */
   readonly isBeside?: boolean;
   /**
-   * It pauses while a batch is recorded. Recording takes the CPU that would complete the next syncs, which doubles the p99 of a fast disk
-   * if they follow each other without a break. A load with a schedule cannot pause.
+   * Pauses the load while a batch is recorded. Recording competes for the CPU that completes fsyncs, which doubles a fast disk's p99 when
+   * they run back to back. A scheduled load cannot pause.
    */
   readonly pausesForBatches?: boolean;
   readonly seed: number;
@@ -117,14 +117,14 @@ export type SampleBatch = readonly TimedSample[];
 
 /** A load that runs step by step. `step` returns undefined when the load is complete. */
 export interface Load {
-  /** For a load with times of its own: when the next step is due, or when to ask again. */
+  /** Returns when the next step is due, or when to ask again. Only loads with their own schedule implement this. */
   dueMs?(nowMs: number): number | undefined;
   step(): Sample | undefined;
   close(): void;
 }
 
 export interface RunningLoad {
-  /** Stops the load. It ends a little later. */
+  /** Requests a stop. The load ends asynchronously. */
   stop(): void;
   /** Resolves when the load has ended, or rejects with its error. */
   readonly ended: Promise<void>;
@@ -137,7 +137,7 @@ export interface LoadRunner {
 
 export interface LoadWorkerData {
   readonly spec: LoadSpec;
-  /** The two values at `STOP` and `READY`. */
+  /** Shared memory with the values at `STOP`, `READY` and `RECORDED`. */
   readonly control: Int32Array;
 }
 
@@ -159,7 +159,7 @@ export type LoadMessage =
       readonly disk?: Pick<DiskError, 'operation' | 'path' | 'code'>;
     };
 
-/** The name of a file while it is prepared; then `fileName` is its name. */
+/** The temporary name of a file, until it is renamed to `fileName`. */
 export function preparedName(sequence: number): string {
   return `${sequence}.tmp`;
 }

@@ -25,13 +25,13 @@ export interface MeasureOptions {
   /** The shortest time before an early stop. */
   readonly minDurationS: number;
   readonly maxDurationS: number;
-  /** The load changes over time, so a good start does not stand for the whole. */
+  /** The load varies over time, so a good start cannot end the measurement early. */
   readonly isUneven?: boolean;
-  /** The commits that belong to the measured WAL: if one load ends or fails, so does the other. */
+  /** The backend commits that run alongside the WAL. If either load ends or fails, so does the other. */
   readonly beside?: LoadSpec & { readonly shape: CommitsSpec };
-  /** Asked when the time is over: whether to go on for `maxDurationS` more. */
+  /** Called when time is up. Returns whether to continue for another `maxDurationS`. */
   readonly goesOn?: ((soFar: Measurement) => boolean) | undefined;
-  /** Which part of a step the verdict is about. `response` counts from the scheduled time. */
+  /** The latency that the verdict applies to. `response` is measured from the scheduled start. */
   readonly judged: 'sync' | 'write-and-sync' | 'response';
 }
 
@@ -42,29 +42,29 @@ export interface MeasureContext {
   /** Called after each second, with the judged latencies so far. */
   readonly onSecond: (elapsedS: number, soFar: Latency) => void;
   readonly onSync?: ((syncMs: number) => void) | undefined;
-  /** Gets the measurement so far, every minute. */
+  /** Called every minute with the measurement so far. */
   readonly onPartial?: ((measurement: Measurement) => void) | undefined;
 }
 
-/** In its latencies, a compaction counts by its share of five minutes. */
+/** The result of one load. Latencies weight a compaction by its share of five minutes. */
 export interface Measurement {
   readonly judgedMs: Latency;
-  /** The worst five minutes. Empty if it was no longer. */
+  /** The worst five-minute windows. Empty for measurements of five minutes or less. */
   readonly windows: readonly Window[];
-  /** Always the sync alone. */
+  /** The fsync latency alone, regardless of `judged`. */
   readonly syncMs: Latency;
   readonly writeMs: Latency;
   readonly switchMs: Latency;
-  /** The commits beside it. */
+  /** The latency of the concurrent backend commits. */
   readonly besideMs: Latency;
   readonly commits: number;
   readonly compaction: Probe['compaction'];
-  /** Of both loads, in whole pages. */
+  /** The write throughput of the WAL and the backend together, in whole pages. */
   readonly writtenBytesPerS: number;
   readonly stalls: NonNullable<Probe['stalls']>;
   readonly writeWaitMs: Latency;
   readonly p99IntervalMs: Probe['p99IntervalMs'];
-  /** Of `judgedMs` alone. */
+  /** The verdict for `judgedMs` alone. */
   readonly verdict: Verdict;
   readonly samples: number;
   readonly bytes: number;
@@ -77,13 +77,16 @@ export interface Measurement {
   readonly valuesAtMs: readonly number[];
 }
 
-/** Assumed: looking again and again would find a verdict by chance, so an early end needs this factor between p99 and budget. */
+/**
+ * Repeated testing would eventually find a verdict by chance, so an early stop needs this factor between the p99 and the limit. The value
+ * is assumed.
+ */
 const CLEAR_FACTOR = 2;
-/** The time grows by this factor from one look to the next. */
+/** The elapsed time grows by this factor between two tests for an early stop. */
 const LOOK_GROWTH = 1.2;
-/** Each second of an hour, so that the end of burst credits is found to the second. */
+/** Keeps one-second resolution for an hour, to pinpoint when burst credits run out. */
 const MOST_POINTS = 3_600;
-/** A storage that does not answer for this long counts as hanging. */
+/** Storage that does not respond for this long is considered hung. */
 const HANG_AFTER_S = 60;
 
 export async function measure(options: MeasureOptions, context: MeasureContext): Promise<Measurement> {
@@ -157,7 +160,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
         start,
       )
     : start();
-  // A thread can take seconds to start on a busy machine. While the load may go on, only a sample can end it.
+  // A thread can take seconds to start on a busy host. While the measurement can still be extended, only a sample may end it.
   const latestMs = (): number => (options.goesOn && askedAtMs < endMs ? Infinity : startedMs + endMs);
   const partial = await untilEnded(load, context, { heardMs: () => heardMs, latestMs });
   series.finish();
@@ -186,7 +189,7 @@ export async function measure(options: MeasureOptions, context: MeasureContext):
               walFsyncMs: syncs.whileCompacting(),
               backendCommitMs: commits.latency.whileCompacting(),
             },
-      // Each sync writes the page again in which the last one ended.
+      // Each fsync rewrites the page in which the previous one ended.
       writtenBytesPerS: (1000 * (bytes + samples * PAGE_BYTES)) / durationMs + commits.bytes(weight) / weighedS,
       stalls: log.stalls(),
       writeWaitMs: log.writeWaitMs(weight),
@@ -209,7 +212,7 @@ function isFarFromBudget(latency: Latency, { budgetMs, limits, isUneven }: Measu
   return isAt(CLEAR_FACTOR, 'fail') || (!isUneven && isAt(1 / CLEAR_FACTOR, 'pass'));
 }
 
-/** Two loads as one. */
+/** Combines two loads so that they stop together. */
 function paired(first: RunningLoad, startSecond: () => RunningLoad): RunningLoad {
   const loads = [first];
   const stop = (): void => loads.forEach((load) => load.stop());
@@ -234,7 +237,7 @@ async function untilEnded(
   const hung = new Promise<never>((_, reject) => {
     const check = (): void => {
       const silentS = (clock.nowMs() - heardMs()) / 1000;
-      // Usually its samples end the load on time.
+      // A fallback: normally a sample ends the load on time.
       if (clock.nowMs() > latestMs() + 1000) load.stop();
       if (silentS < HANG_AFTER_S) timer = clock.after(1000, check);
       else

@@ -1,4 +1,4 @@
-/** The load of another program on a real disk. */
+/** Generates competing I/O on a real disk. */
 import type { Disk } from '../../../common/base/disk.ts';
 import { NEIGHBOUR_SHAPES } from '../../../common/disk-models/neighbours.ts';
 import type { LoadContext } from './member-load.ts';

@@ -1,4 +1,4 @@
-/** What a percentile of syncs hides: the times at which the disk stood still, and what that costs the writes that come meanwhile. */
+/** Records stalls, which fsync percentiles hide, and the latency of the writes that queue behind them. */
 import { isStall, WAIT_TICK_MS } from '../../judge/index.ts';
 import { combineLatencies, latencyOf } from '../../results/histogram.ts';
 import type { Latency, Probe } from '../../results/run/index.ts';
@@ -9,10 +9,10 @@ type Stalls = NonNullable<Probe['stalls']>;
 const KEPT_STALLS = 50;
 
 export interface StallLog {
-  /** Takes the steps of one load in order of time. One that waited for a compaction is no stall of the disk. */
+  /** Adds the next step in chronological order. A step that was delayed by a compaction does not count as a stall. */
   add(endMs: number, durationMs: number, isCompacting: boolean): void;
   stalls(): Stalls;
-  /** A write is imagined at every tick. It waits for the sync that is under way, and then for its own. */
+  /** Returns the latency of hypothetical writes that arrive at every tick. Each waits for the fsync in progress and then for its own. */
   writeWaitMs(compactionWeight: number): Latency;
 }
 
@@ -43,7 +43,7 @@ export function stallLog(onWait: (ms: number) => void): StallLog {
       longest: kept.toSorted((a, b) => a.atS - b.atS),
     }),
     writeWaitMs(compactionWeight) {
-      // These have waited for the last sync, and their own has not come yet.
+      // These writes have waited for the last fsync, but their own has not started.
       const length = Math.max(0, Math.ceil((lastEndMs - tickMs) / WAIT_TICK_MS));
       const waiting = latencyOf(Array.from({ length }, (_, i) => lastEndMs - tickMs - i * WAIT_TICK_MS));
       return combineLatencies([waits.weighed(compactionWeight), waiting]);

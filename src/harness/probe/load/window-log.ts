@@ -1,4 +1,4 @@
-/** Keeps the worst five minutes of a long probe, in memory that does not grow. */
+/** Tracks the worst five-minute windows of a long probe in constant memory. */
 import { type DiskLimits, type Window, WINDOW_S, WINDOW_STEP_S, worstWindows } from '../../judge/index.ts';
 import { type Histogram, latencyFrom, newHistogram, recordMs } from '../../results/histogram.ts';
 
@@ -10,9 +10,9 @@ const SLICES = WINDOW_S / WINDOW_STEP_S;
 
 export interface WindowLog {
   add(figure: Figure, durationMs: number): void;
-  /** What is added from now on has ended after this time. */
+  /** Advances the clock. Samples added afterward ended after `atS`. */
   reach(atS: number): void;
-  /** Empty if the probe is no longer than one window. */
+  /** Returns the worst windows, or none if the probe is no longer than one window. */
   worst(endS: number): Window[];
 }
 

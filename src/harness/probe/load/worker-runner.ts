@@ -24,7 +24,7 @@ import { NEIGHBOUR_FILE_BYTES, neighbourFile } from './neighbour-load.ts';
 export interface WorkerRunner extends LoadRunner {
   /** How the files were allocated; undefined before the first file. */
   preparation(): Preallocation | undefined;
-  /** How long the measured loads, which run one after another, waited for a processor; undefined if the kernel does not report it. */
+  /** The total CPU wait of the measured loads, which run sequentially. Undefined if the kernel does not report it. */
   cpuWaitMs(): number | undefined;
 }
 

@@ -1,27 +1,27 @@
 /**
- * The writes that wait for a member's WAL. One sync takes all that are due (group commit). A client sends its next write when it has an
- * answer, and etcd answers nobody while the backend commits, because applying needs the same lock.
+ * The queue of writes for a member's WAL. One fsync covers all writes that are due (group commit). A client sends its next write after it
+ * gets a response, and etcd sends no responses during a backend commit, because applying needs the same lock.
  *
  * Source: etcd 3.6, server/etcdserver/raft.go and server/storage/backend/batch_tx.go.
  */
 import { COMMITTING, MOST_GROUP_BYTES, type Schedule, UNCOMMITTED_BYTES } from './load.ts';
 
-/** From the end of a sync until the client's next write arrives. Assumed: applying, and a round trip within a zone. */
+/** The time from the end of an fsync to the client's next write. Assumed to cover the apply and a round trip within one zone. */
 const TURNAROUND_MS = 0.5;
 
-/** Times count from the start of the load. */
+/** All times are relative to the start of the load. */
 export interface WriteQueue {
-  /** When the next sync is due; during a commit, when to ask again. */
+  /** Returns when the next fsync is due or, during a commit, when to ask again. */
   dueMs(nowMs: number): number;
   /** Takes the writes that are due, and returns their bytes. */
   take(nowMs: number): number;
-  /** What was taken is durable. */
+  /** Marks the writes from the last `take` as durable. */
   synced(nowMs: number): void;
 }
 
 export function writeQueue({ chains, cycleMs, backend }: Schedule): WriteQueue {
   let started = 0;
-  /** What is left of the chains that are being synced, that wait for an answer, and that have it. */
+  /** The remaining writes of each chain, by state: being synced, awaiting a response, or responded to. */
   const justTaken: (readonly number[])[] = [];
   const unanswered: (readonly number[])[] = [];
   const answered: (readonly number[])[] = [];

@@ -8,12 +8,12 @@ const MIB = 1 << 20;
 
 export const BACKEND_BYTES = 140 * MIB;
 
-/** A database of 128 MiB with 64 pages per commit, which is 2.5 MB/s of scattered writes. Assumed. */
+/** Assumes a 128 MiB database and 64 pages per commit, which is 2.5 MB/s of random writes. */
 export function backendShape(directory: string): PagesSpec {
   return { kind: 'pages', directory, fileBytes: 128 * MIB, pagesPerCommit: 64 };
 }
 
-/** The commits of etcd's database. */
+/** Measures backend commits alone. */
 export const backend: Recipe = {
   name: 'backend',
   neededBytes: BACKEND_BYTES,

@@ -1,4 +1,3 @@
-/** The list of all recipes. */
 import { backend } from './backend.ts';
 import { fio2300, fio8000 } from './fio.ts';
 import { ladder } from './ladder.ts';
@@ -10,7 +9,7 @@ import { wal } from './wal.ts';
 
 export const RECIPES: readonly Recipe[] = [member, wal, fio2300, fio8000, backend, together, ladder, sustained];
 
-/** Undefined for names from elsewhere, such as `fio` for imported results. */
+/** Returns undefined for other names, such as `fio` for imported results. */
 export function findRecipe(name: string): Recipe | undefined {
   return RECIPES.find((recipe) => recipe.name === name);
 }

@@ -12,11 +12,11 @@ import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe, type RecipeCo
 
 /** etcd's hardware recommendations: at least 50 sequential IOPS. */
 const LOWEST_RATE_PER_S = 50;
-/** At full speed there is no time for the slower syncs, so the first rate leaves some. */
+/** The first rate is below full speed, to leave time to catch up after slow fsyncs. */
 const SHARE_OF_FULL_SPEED = 0.9;
 /** The search ends when the highest good and the lowest bad rate differ by less than this share. */
 const PRECISION = 0.1;
-/** One at full speed, one at the first rate, and six halvings, which reach the precision from 10,000/s down to the lowest rate. */
+/** One step at full speed, one at the first rate, and six bisections, which reach `PRECISION` for rates up to 10,000/s. */
 const STEPS = 8;
 
 type Rung = NonNullable<Probe['ladder']>[number];
@@ -53,7 +53,7 @@ async function climb(context: RecipeContext): ReturnType<Recipe['run']> {
     else bad = ratePerS;
     const low = Math.max(good, LOWEST_RATE_PER_S);
     if (bad / low <= 1 + PRECISION || bad === Infinity) break;
-    // After two failures, the lowest rate tells soonest whether there is a good one at all.
+    // After two failures, try the lowest rate to find out quickly whether any rate passes.
     ratePerS = good === 0 && rungs.length === 2 ? LOWEST_RATE_PER_S : Math.round(Math.sqrt(low * bad));
   }
   const judged = judgedRung(rungs.map(({ rung }) => rung))!;

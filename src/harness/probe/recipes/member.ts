@@ -1,4 +1,4 @@
-/** Uses the disk as one member does: WAL syncs on the schedule of a load, and the commits of the database beside them. */
+/** Reproduces the I/O of one member: WAL fsyncs on a workload's schedule, with concurrent backend commits. */
 import { seededRandom } from '../../../common/base/random.ts';
 import { definedOf } from '../../../common/base/defined.ts';
 import { DEFAULT_THRESHOLDS, isSettled, type Limit, quotaFor, slowCount, WINDOW_S } from '../../judge/index.ts';
@@ -19,13 +19,13 @@ export const DEFAULT_PROFILE = 'ci-200-jobs';
 export const LIVE_RATE_PER_S = 30;
 
 const MINUTE_S = 60;
-/** Profiles tend to begin with their burst, and the p99 of that alone would be far above etcd’s. */
+/** The earliest time for an early failure. Profiles often start with a burst, whose p99 alone would be far above what etcd reports. */
 const EARLIEST_NO_S = 30;
-/** The traits and a compaction would be most of a shorter probe. */
+/** Shorter probes skip the microbenchmarks and the compaction, which would dominate them. */
 const WHOLE_FROM_S = 10;
 const INTERVAL_S = DEFAULT_THRESHOLDS.apiserverCompaction.value;
 const YEAR_S = 365.25 * 86_400;
-/** In a longer gap a stall could go unseen, so it gets the write of a lease renewal. */
+/** Longer gaps between writes could hide a stall, so they are filled with lease renewals. */
 const LONGEST_GAP_MS = 100;
 const LEASE_BYTES = 1000;
 
@@ -44,9 +44,9 @@ export const member: Recipe = {
       ...((plan ?? profile ?? ratePerS) === undefined && { isDefault: true as const }),
     };
     const databaseBytes = options.database?.sizeBytes ?? historyBytes(load.bytesPerS);
-    // An etcd may be on the disk, also one that a container cannot see.
+    // A low rate implies that etcd may be running on the disk, even if it is not visible from a container.
     const isGentle = (options.ratePerS ?? Infinity) <= LIVE_RATE_PER_S;
-    // A planned burst comes in every minute of a probe, but is too rare to add to the history.
+    // A probe runs the plan's burst every minute, but real bursts are too rare to add to the revision history.
     const { writesPerS } = options.plan ?? load;
     const commits = isGentle ? undefined : await commitsShape(context, databaseBytes, writesPerS);
     const wal = { ...walShape(context), schedule: { ...schedule, backend: commits?.backend } };
@@ -97,7 +97,7 @@ function hiccupsOf(commitMs: Latency): NonNullable<Probe['hiccups']> {
   return { count: from(heartbeatDefault), slowedCommits: from(backendCommitP99) };
 }
 
-/** A probe of up to five minutes compacts in each of them, so that one unlucky compaction does not decide. */
+/** Probes of up to five minutes compact every minute, so that one unlucky compaction does not determine the verdict. */
 async function commitsShape(context: RecipeContext, databaseBytes: number, writesPerS: number): Promise<CommitsSpec> {
   const { durationS } = context;
   const compaction = {

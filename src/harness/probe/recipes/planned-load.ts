@@ -1,4 +1,4 @@
-/** The writes of a plan: its usual rate at the end of its horizon, and its burst once in each cycle. */
+/** Generates a plan's writes: the steady rate at the end of the planning period, plus one burst per cycle. */
 import { UsageError } from '../../../common/base/errors.ts';
 import type { Random } from '../../../common/base/random.ts';
 import { BURST } from '../../judge/disk/writes.ts';
@@ -6,7 +6,7 @@ import type { PlannedNeeds } from '../../results/run/index.ts';
 import { MOST_CHAINS, type WriteChain } from '../../workload/index.ts';
 import { KUBERNETES_RECORD_SIZES, meanBytes, sizeSampler } from '../load/record-sizes.ts';
 
-/** As shares of the cycle. */
+/** The start and end of the burst, as fractions of the cycle. */
 const [FROM, TO] = [BURST.fromS / BURST.everyS, (BURST.fromS + BURST.lengthS) / BURST.everyS];
 
 export function plannedChains(needs: Omit<PlannedNeeds, 'minimum'>, cycleMs: number, random: Random): WriteChain[] {

@@ -1,4 +1,7 @@
-/** What a recipe is, and what recipes share. A new recipe is one file in this folder and one line in `index.ts`. report/describe/probe-recipes.ts has its words. */
+/**
+ * The recipe interface and shared helpers. To add a recipe, create a file here, list it in `index.ts`, and describe it in
+ * report/describe/probe-recipes.ts.
+ */
 import { type PlannedNeeds, type Probe, type StatedCluster, isMeasured } from '../../results/run/index.ts';
 import type { Window } from '../../judge/index.ts';
 import { SEGMENT_BYTES } from '../../../common/api/limits.ts';
@@ -14,34 +17,34 @@ const MIB = 1 << 20;
 export const WAL_BYTES = 3 * SEGMENT_BYTES + 8 * MIB;
 
 export interface Recipe {
-  /** Its name for --recipe. */
+  /** The value of --recipe. */
   readonly name: string;
-  /** The free space that it needs. */
+  /** The required free space. */
   readonly neededBytes: number;
-  /** The longest time that all its measurements take together, unless --duration is given. */
+  /** The default maximum duration of all measurements together. */
   readonly durationS: number;
-  /** The options below that it uses. The command line refuses the others. */
+  /** The options that the recipe supports. The command line rejects the others. */
   readonly options: readonly (keyof RecipeOptions)[];
   /** The limit for the p99 if --budget is not given; by default etcd's limit for the WAL. */
   readonly budget?: Budget;
-  /** The flags with which fio measures the same, for --with-fio. */
+  /** The equivalent fio flags, for --with-fio. */
   readonly fioFlags?: readonly string[];
   readonly run: (context: RecipeContext) => Promise<RecipeResult>;
 }
 
 /** Options that only some recipes use. */
 export interface RecipeOptions {
-  /** The load whose writes are due; by default ci-200-jobs. */
+  /** The workload; by default ci-200-jobs. */
   readonly profile?: Profile;
-  /** In place of a profile. Without a minimum, only its load counts. */
+  /** Replaces `profile`. Without `minimum`, only the plan's write rates apply. */
   readonly plan?: Omit<PlannedNeeds, 'minimum'> & Partial<PlannedNeeds>;
   /** Syncs started per second; by default each sync starts when the last one has ended. */
   readonly ratePerS?: number;
   /** Sizes of the WAL's records; by default those of Kubernetes. */
   readonly recordSizes?: RecordSizes;
-  /** What the drive can write in its life, for the years that it lasts. */
+  /** The drive's rated write endurance, used to estimate its lifetime. */
   readonly enduranceBytes?: number;
-  /** The other loads to try beside the WAL; by default all. */
+  /** The types of competing I/O to test; by default all. */
   readonly neighbours?: readonly NeighbourName[];
   /** The rate for which to calculate when burst credits run out. */
   readonly projectedRatePerS?: number;
@@ -57,29 +60,29 @@ export interface RecipeContext {
   readonly limits: MeasureOptions['limits'];
   /** The longest time that all measurements take together. */
   readonly durationS: number;
-  /** Nobody has set that time, so the recipe may take longer near a limit. */
+  /** The user did not set a duration, so the recipe may run longer if a result is close to a limit. */
   readonly mayGoOn: boolean;
   /** A new, empty directory for one load. */
   readonly nextDirectory: () => string;
   readonly nextSeed: () => number;
   /** Measures one load. `phase` is its name in the progress display. */
   readonly measure: (phase: string, spec: LoadSpec, own?: OwnOptions) => Promise<Measurement>;
-  /** For loads that run beside the measured one. */
+  /** The context for starting background loads. */
   readonly measureContext: MeasureContext;
 }
 
 export type OwnOptions = Partial<MeasureOptions> & { readonly step?: Step };
 
-/** The place among the measurements of the recipe, for example step 2 of 7. */
+/** The position of a measurement within its recipe, such as step 2 of 7. */
 export interface Step {
   readonly number: number;
   readonly count: number;
 }
 
 export interface RecipeResult {
-  /** The measurement that the verdict is about. */
+  /** The measurement that determines the verdict. */
   readonly main: Measurement;
-  /** The figures for the stored Probe. */
+  /** The fields for the stored probe. */
   readonly probe: Pick<Probe, 'walFsyncMs'> & Partial<Probe>;
   /** Periods that must pass besides the windows of `main`. */
   readonly windows?: readonly Window[];
@@ -87,7 +90,7 @@ export interface RecipeResult {
   readonly syncs: number;
 }
 
-/** The WAL as etcd writes it. */
+/** Returns a load that writes a WAL the way etcd does. */
 export function walShape({ options, nextDirectory }: RecipeContext): AppendSpec {
   const recordSizes = options.recordSizes ?? KUBERNETES_RECORD_SIZES;
   return { kind: 'append', directory: nextDirectory(), fileBytes: SEGMENT_BYTES, recordSizes, atEnd: 'switch' };

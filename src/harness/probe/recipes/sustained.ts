@@ -12,7 +12,7 @@ import { changePoints, type ChangePoint, sum } from '../../results/stats/index.t
 import type { Measurement, Second } from '../load/measurement.ts';
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe } from './recipe.ts';
 
-/** Long enough to use up burst credits for 30 minutes, as AWS instances and Azure disks have them. */
+/** Long enough to exhaust the 30-minute burst credits of AWS instances and Azure disks. */
 const DEFAULT_DURATION_S = 2400;
 
 /** Burst credits count as used up if the rate falls below this share and stays there. */
@@ -43,7 +43,10 @@ function withBurstLatency(found: Sustained, main: Measurement): Sustained {
   return burst === null ? found : { ...found, burst: { ...burst, walFsyncMs: between(main, 0, burst.endedAtS) } };
 }
 
-/** At full speed, a disk that has become slow makes few syncs, which the fast ones of the same five minutes outnumber. */
+/**
+ * Checks the period after the last change separately. A disk that has slowed down completes few fsyncs, which the earlier fast ones would
+ * outnumber in the same window.
+ */
 function afterChanges({ changes }: Sustained, main: Measurement): Window[] {
   return changes
     .slice(-1)

@@ -1,4 +1,4 @@
-/** Short trials that tell what a disk can do and why it is slow, and that a disk model is made of. Only a stall in them decides a verdict. */
+/** Microbenchmarks that characterize a disk, identify why it is slow, and feed disk models. They affect the verdict only if they stall. */
 import { definedOf } from '../../../common/base/defined.ts';
 import { DiskError } from '../../../common/base/disk.ts';
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
@@ -15,11 +15,11 @@ type Traits = NonNullable<Probe['traits']>;
 const MIB = 1 << 20;
 const SMALL_BYTES = 2300;
 const IDLE_MS = 50;
-/** Long enough to outlast a stall. A good disk needs a fraction of it. */
+/** The time limit of a microbenchmark: long enough to outlast a stall. A fast disk needs much less. */
 const LONGEST_TRIAL_S = 4;
 const LARGE_WRITES = 11;
 export const TRAITS_BYTES = LARGE_WRITES * MIB;
-/** It stands for a database of any size: the pages of one commit are hardly ever adjacent in it. */
+/** This size represents any database, because the pages of one commit are almost never adjacent in it. */
 export const DATABASE_FILE_BYTES = 64 * MIB;
 
 function trialOf(maxDurationS: number): OwnOptions {
@@ -30,7 +30,7 @@ function onDatabase(context: RecipeContext, directory: string, work: DatabaseSpe
   return loadSpec(context, { kind: 'database', directory, work, steps });
 }
 
-/** An aged member overwrites pages, which costs the filesystem less than new ones. Returns the directory of the file. */
+/** Fills the database file and returns its directory. A long-running member overwrites pages, which is cheaper than allocating new ones. */
 export async function fillDatabaseFile(context: RecipeContext): Promise<string> {
   const directory = context.nextDirectory();
   const spec = onDatabase(context, directory, 'fill', DATABASE_FILE_BYTES / MIB);
@@ -38,7 +38,7 @@ export async function fillDatabaseFile(context: RecipeContext): Promise<string> 
   return directory;
 }
 
-/** Undefined if the signal aborted. */
+/** Runs the microbenchmarks. Returns undefined if aborted. */
 export async function measureTraits(
   context: RecipeContext,
   database: string,
@@ -52,7 +52,7 @@ export async function measureTraits(
     appending(SMALL_BYTES, 500),
     appending(SMALL_BYTES, 11, IDLE_MS),
     appending(MIB, LARGE_WRITES),
-    // More than a burst allowance of a second covers on common cloud volumes.
+    // Enough writes to exceed the one-second burst allowance of common cloud volumes.
     onDatabase(context, database, 'scattered writes', 60),
   ]) {
     if (context.measureContext.signal?.aborted) return undefined;
@@ -76,7 +76,7 @@ export async function measureTraits(
   };
 }
 
-/** Undefined if the filesystem cannot read past its cache, or only pretends to. */
+/** Measures uncached reads. Returns undefined if the filesystem rejects or ignores direct I/O. */
 async function measureColdRead(context: RecipeContext, database: string): Promise<Traits['coldRead']> {
   const read = (work: DatabaseSpec['work'], steps: number): Promise<Measurement> =>
     measure(measureOptions(context, onDatabase(context, database, work, steps), trialOf(1)), context.measureContext);

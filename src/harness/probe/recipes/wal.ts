@@ -1,6 +1,6 @@
 import { appendResult, loadSpec, WAL_BYTES, walShape, type Recipe } from './recipe.ts';
 
-/** etcd's write-ahead log at full speed, until the verdict is certain. */
+/** Measures back-to-back WAL fsyncs until the verdict is certain. */
 export const wal: Recipe = {
   name: 'wal',
   neededBytes: WAL_BYTES,

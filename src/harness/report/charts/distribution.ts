@@ -10,7 +10,7 @@ const LABEL_ROW = 16;
 
 const WAL = { title: 'WAL fsync latency distribution', calls: 'fsyncs' } as const;
 
-/** Histogram of the synced writes with the budget. Counts are logarithmic, so that rare slow writes are visible. */
+/** Draws a latency histogram with the limit. Counts are logarithmic so that rare slow operations are visible. */
 export function fsyncChart(
   latency: Latency,
   budgetMs: number,
@@ -70,7 +70,7 @@ function labelledLine(at: number, style: object, label: string, row: number, [lo
   ];
 }
 
-/** Ten ranges for each power of ten, so that 10 ms is a bound. */
+/** Returns ten bins per decade, so that 10 ms is a bin boundary. */
 function rangeBounds([low, high]: readonly [number, number]): number[] {
   const first = Math.floor(Math.log10(low) * RANGES_PER_DECADE + 1e-9);
   const last = Math.ceil(Math.log10(high) * RANGES_PER_DECADE - 1e-9);

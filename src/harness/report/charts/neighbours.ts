@@ -6,7 +6,7 @@ type Phase = NonNullable<Probe['phases']>[number];
 
 const ROW_HEIGHT = 40;
 
-/** The p99 of the WAL during each kind of other work, with its confidence interval and the budget. */
+/** Draws WAL fsync p99 for each type of competing I/O, with its confidence interval and the limit. */
 export function neighbourChart(probe: Probe, table: Chart['table'], budgetMs: number): Chart | undefined {
   const phases = (probe.phases ?? []).filter(({ walFsyncMs }) => isMeasured(walFsyncMs));
   if (phases.length < 2) return undefined;

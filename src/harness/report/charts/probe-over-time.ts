@@ -8,7 +8,7 @@ import { grouped, LATENCY_LINES, MOST_POINTS, spanOf, TABLE_ROWS, type TimeMark,
 
 type Second = NonNullable<Probe['series']>[number];
 
-/** Several seconds of a probe in one. */
+/** Several seconds of a probe, merged into one point. */
 type Stretch = Second & { readonly spanS: number; readonly countPerS: number };
 
 export function stretchesOf(seconds: readonly Second[], most: number): Stretch[] {
@@ -18,7 +18,7 @@ export function stretchesOf(seconds: readonly Second[], most: number): Stretch[]
   });
 }
 
-/** Latency of each second with the budget, the WAL segment switches and the lasting changes. */
+/** Draws per-second latency with the limit, WAL segment switches and sustained changes. */
 export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undefined {
   const seconds = probe.series ?? [];
   if (seconds.length < 2) return undefined;
@@ -48,7 +48,7 @@ export function probeLatencyChart(probe: Probe, budgetMs: number): Chart | undef
   });
 }
 
-/** Syncs per second of a sustained probe, with the rate after the burst credits ran out. */
+/** Draws the fsync rate of a sustained probe, with the baseline rate after burst credits ran out. */
 export function probeRateChart(probe: Probe): Chart | undefined {
   const seconds = probe.series ?? [];
   const { sustained } = probe;

@@ -1,4 +1,4 @@
-/** One profile on several disk models. */
+/** The report that compares one workload across several disk models. */
 import { countOf } from '../../results/run/index.ts';
 import { notMeasuredText } from '../../wording/probe.ts';
 import { answer, type Blocks, list, note, table } from '../blocks.ts';

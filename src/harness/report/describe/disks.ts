@@ -1,4 +1,4 @@
-/** The known disk models with their latencies, limits and sources. */
+/** The report that lists disk models with their latencies, limits and sources. */
 import { DEFAULT_THRESHOLDS } from '../../judge/index.ts';
 import { capitalized, countOf, formatCount, formatMs, type Verdict } from '../../results/run/index.ts';
 import { answer, type Blocks, detail, inShort, list, paragraph, section, table } from '../blocks.ts';

@@ -1,4 +1,4 @@
-/** The verdict of a disk probe and its reasons, in words. */
+/** Describes a probe's verdict and the reasons for it. */
 import { judgedLatency } from '../../judge/disk/stored.ts';
 import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
@@ -21,7 +21,7 @@ import { ifKnown, joined, labelsOf, orDash } from './parts.ts';
 import { capacityParts } from './probe-capacity.ts';
 import { judgedName, recipeView } from './probe-recipes.ts';
 
-/** The budget of a probe. Probes that do not store one were judged by the budget of etcd. */
+/** Returns the probe's p99 limit. Probes that did not store one used etcd's. */
 export function budgetOf({ budgetMs = DEFAULT_THRESHOLDS.walFsyncHealthyP99.value }: Probe): number {
   return budgetMs;
 }
@@ -31,7 +31,7 @@ function samplesText(probe: Probe): string {
   return isCountUnknown === true ? 'an unknown number of samples' : countOf(count, 'sample');
 }
 
-/** `PASS  /var/lib/etcd: Yes. 99% of synced writes take under 1.2 ms; etcd allows 10 ms. WAL fsync p99 1.2 ms (…); sda, ext4, ssd`. */
+/** The line for --quiet, such as `PASS  /var/lib/etcd: 99% of WAL fsyncs took less than 1.2 ms (limit 10 ms). …; sda, ext4, ssd`. */
 export function probeVerdictLine(probe: Probe): string {
   const { volume, recipe, maxRateWithinBudgetPerS: maxRatePerS } = probe;
   const latency = judgedLatency(probe);
@@ -53,7 +53,7 @@ export function probeVerdictLine(probe: Probe): string {
   return joined([joined(parts, '; '), notes !== '' && notes], '. ');
 }
 
-/** Undefined after a pass, which a busy host can only have made harder. */
+/** Returns the warning about saturated CPUs. It is omitted after a pass, because contention can only make results worse. */
 export function saturationText({ verdict, warnings }: Probe): string | undefined {
   return verdict === 'pass' ? undefined : warnings.find(({ code }) => code === 'cpu-saturated')?.text;
 }
@@ -66,7 +66,7 @@ export function intervalText({ p99IntervalMs, confidence }: Probe): string {
 
 const CALLS: Readonly<Record<string, string>> = { 'WAL fsync': 'WAL fsyncs', 'backend commit': 'backend commits' };
 
-/** The answer to “Is this disk good enough for etcd?” with the figure and its limit, and what the answer holds for. */
+/** Describes the deciding measurement, its limit, and the conditions of the test. */
 export function probeHeadline(probe: Probe): string {
   return joined([probeAnswer(probe), holdsForText(probe.cluster), scopeText(probe)], ' ');
 }
@@ -137,19 +137,19 @@ function p99Text(probe: Probe): string {
     : `1% of ${calls} took more than ${formatMs(p99Ms)} (limit ${formatMs(budgetOf(probe))})`;
 }
 
-/** A recipe can judge other calls than the syncs of a WAL. */
+/** Returns the label of the p99 check, which depends on the recipe. */
 export function p99Name(probe: Probe): string {
   return `${capitalized(judgedName(probe))} p99`;
 }
 
-/** The stored text calls the figure a WAL fsync p99, whatever the recipe judged. The other words of an early release stay. */
+/** Relabels the stored text, which says "WAL fsync p99" for every recipe. Text that an early release worded differently is kept. */
 function p99CheckText(check: Check, name: string): string {
   const figures = { ...check, id: 'wal-fsync' } as const;
   const isWordedAsToday = check.text === rowText(checkRow(figures));
   return isWordedAsToday ? rowText(checkRow(figures, name)) : check.text;
 }
 
-/** Each check with its source, the deciding one first, and then the warnings. */
+/** Lists each check with its source, starting with the deciding one, followed by the warnings. */
 export function probeReasons(probe: Probe): Item[] {
   const interval = `; ${intervalText(probe)}, ${samplesText(probe)}`;
   const checks = checksOf(probe).map((check): Item => ({
@@ -158,7 +158,7 @@ export function probeReasons(probe: Probe): Item[] {
     aside: `Source: ${check.source}.`,
   }));
   const warnings = probe.warnings
-    // The checks say the same.
+    // Skip warnings that repeat a check.
     .filter((warning) => !isRemark(warning) && !warning.isUnsafe && warning.code !== 'hiccups')
     .map(({ text }): Item => ({ mark: 'warning', text }));
   return [
@@ -172,7 +172,7 @@ export function isRemark({ code }: Probe['warnings'][number]): boolean {
   return warningRole(code) === 'remark';
 }
 
-/** fio tests no commits, and its test counts for less than a probe. */
+/** Whether the probe is a fio test, which covers no backend commits and so supports a weaker conclusion. */
 export function isFioTest({ recipe }: Probe): boolean {
   return recipe?.startsWith('fio') === true;
 }
@@ -180,7 +180,7 @@ export function isFioTest({ recipe }: Probe): boolean {
 const POWER_LOSS =
   'The probe cannot verify that data survives a power failure. Use a drive with power-loss protection.';
 
-/** What is good to know about the disk, but cannot be changed. */
+/** Returns notes about the disk that the user cannot act on. */
 export function probeRemarks(probe: Probe | undefined): string {
   const remarks = (probe?.warnings ?? []).filter(isRemark);
   return remarks.some(({ code }) => code === 'virtual-disk')

@@ -1,4 +1,4 @@
-/** What a probe found beside its verdict: what the disk can do, and what a member does to it. */
+/** Describes a probe's results other than the checks: disk performance, compaction and wear. */
 import {
   formatBytes,
   formatCount,
@@ -23,7 +23,7 @@ export function capacityFacts(probe: Probe): Blocks {
   ]);
 }
 
-/** For the one line of a probe. */
+/** Returns the parts for the --quiet line. */
 export function capacityParts({ traits, wear }: Probe): (string | undefined)[] {
   return [speedText(traits), wear && wearText(wear)];
 }

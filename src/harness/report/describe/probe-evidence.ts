@@ -1,4 +1,4 @@
-/** The measurements behind the verdict of a probe. The chart or table of its recipe comes first. */
+/** The charts and tables behind a probe's verdict. The recipe's own chart or table comes first. */
 import { judgedLatency } from '../../judge/disk/stored.ts';
 import {
   countOf,

@@ -1,4 +1,4 @@
-/** The part of the report of a probe that depends on its recipe. */
+/** The recipe-specific parts of a probe report. */
 import { harmfulNeighbours } from '../../judge/disk/stored.ts';
 import { DEFAULT_THRESHOLDS, judgedRung } from '../../judge/index.ts';
 import {
@@ -12,9 +12,9 @@ import {
 } from '../../results/run/index.ts';
 
 export interface RecipeView {
-  /** What the latency of the verdict timed; by default the WAL's fsync. */
+  /** The operation that the p99 check applies to; by default WAL fsync. */
   readonly judgedName?: string;
-  /** The result in one sentence, instead of a sentence about the p99. */
+  /** A sentence that replaces the default one about the p99. */
   readonly headline?: string;
   /** More reasons for the verdict, one sentence each. */
   readonly reasons?: readonly { readonly verdict: Verdict | 'warning'; readonly text: string }[];
@@ -31,7 +31,7 @@ export interface RecipeTable {
 type Rung = NonNullable<Probe['ladder']>[number];
 type Phase = NonNullable<Probe['phases']>[number];
 
-/** Fewer give no 95 % interval. */
+/** The minimum number of pairs for a 95% confidence interval. */
 const MIN_FIO_PAIRS = 6;
 
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -47,7 +47,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
     'writes to a WAL for 40 minutes by default, to find when burst credits run out and how the disk performs without them',
 };
 
-/** Undefined for results of fio. */
+/** Describes the recipe. Returns undefined for imported fio results. */
 export function recipeText({ recipe = 'wal' }: Pick<Probe, 'recipe'>): string | undefined {
   return Object.hasOwn(DESCRIPTIONS, recipe) ? `The ${recipe} recipe ${DESCRIPTIONS[recipe]}.` : undefined;
 }
@@ -67,7 +67,7 @@ export function recipeView(probe: Probe): RecipeView {
   }
 }
 
-/** What `judgedLatency` timed. */
+/** Names the operation that `judgedLatency` measures. */
 export function judgedName(probe: Probe): string {
   return recipeView(probe).judgedName ?? 'WAL fsync';
 }
@@ -152,7 +152,7 @@ function phasesView(phases: readonly Phase[], { verdict }: Probe): RecipeView {
       phaseVerdict,
     ]),
   };
-  // Harmful neighbours are warnings of the probe already.
+  // Harmful neighbours are already among the probe's warnings.
   if (verdict === 'fail' || harmfulNeighbours(phases).length > 0) return { table };
   const undecided = phases.filter((phase) => phase.verdict !== 'pass');
   if (undecided.length === 0) {
@@ -164,7 +164,7 @@ function phasesView(phases: readonly Phase[], { verdict }: Probe): RecipeView {
   return { table, reasons: [{ verdict: 'inconclusive', text }] };
 }
 
-/** How fio's results differ, and whether that may be chance. Undefined if fio did not run beside the probe. */
+/** Compares the probe with fio. Returns undefined if fio did not run. */
 export function fioText({ fio, recipe, walFsyncMs }: Probe): string | undefined {
   if (fio === undefined || recipe === 'fio' || !isMeasured(walFsyncMs)) return undefined;
   const measured = `${fio.version} measured p50 ${formatMs(fio.p50Ms)} and p99 ${formatMs(fio.p99Ms)}`;

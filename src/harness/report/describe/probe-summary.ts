@@ -1,4 +1,4 @@
-/** A probe at a glance: the answer, one row for each check, and the next step. */
+/** The probe summary: the headline, one row per check, and the next step. */
 import { liveEtcdTexts } from '../../results/run/describe.ts';
 import {
   checksOf,
@@ -32,7 +32,7 @@ export function probeSummary(
   };
 }
 
-/** What to do about a failure has a line of its own. */
+/** Puts the next step on its own line, unless the probe passed. */
 export function nextLines(verdict: Verdict, tested: string | undefined, next: string | undefined): string[] {
   return (verdict === 'pass' ? [joined([tested, next], ' ')] : [tested, next]).flatMap((line) => line || []);
 }
@@ -77,7 +77,7 @@ function shortProbeText(probe: Probe): string | undefined {
   return `provisional: probed for only ${formatSeconds(Math.round(durationS) || durationS)}`;
 }
 
-/** As a line of progress. */
+/** Formats the headline for the progress display. */
 export function probeLine(probe: Probe): string {
   return `${MARKS[probe.verdict].sign} ${probeSentence(probe)}`;
 }
@@ -92,12 +92,12 @@ export function probeRows(probe: Probe): CheckRow[] {
   return worstMarksFirst(checks.filter(hasRow).map((check) => rowOf(probe, check)));
 }
 
-/** Early releases stored only a sentence, which is among the notes. */
+/** Checks from early releases have only a sentence, which is shown as a note instead of a row. */
 function hasRow({ id, needed }: Check): boolean {
   return needed !== undefined || id === 'safety';
 }
 
-/** For one line among those of other volumes. */
+/** Summarizes the deciding check in one line, for lists of several disks. */
 export function decidingText(probe: Probe): string {
   const [{ name, value, limit }] = probeRows(probe) as [CheckRow];
   const isDoubted = probe.warnings.some(({ rulesOutVerdict }) => rulesOutVerdict);
@@ -130,7 +130,7 @@ function rowOf(probe: Probe, check: Check): CheckRow {
   };
 }
 
-/** The other warnings are about the host or the method, and --details has them. */
+/** Warnings that the summary shows. The others concern the host or the method, and need --details. */
 const NOTED = ['stall', 'not-linux', 'small-volume', 'missing-path', 'cgroup-limit', 'other-jobs', 'not-measured'];
 
 export function probeNotes(probe: Probe): Item[] {
@@ -142,7 +142,7 @@ export function probeNotes(probe: Probe): Item[] {
     (rulesOutVerdict ?? isUnsafe ?? false);
   const checks = checksOf(probe);
   const worded = checks.filter((check) => check.verdict !== 'pass' && !hasRow(check));
-  // The headline has the reason of the first check.
+  // The headline already gives the reason for the first check.
   const excused = checks
     .slice(1)
     .filter(

@@ -1,4 +1,4 @@
-/** One disk probe, and the history of its disk. */
+/** The report for one probe, including the disk's history. */
 import { probeTimeouts } from '../../assemble/advice.ts';
 import { countOf, formatCount, formatInstant, formatMs, formatSeconds, type Probe } from '../../results/run/index.ts';
 import { answer, type Blocks, chart, detail, inShort, line, list, note, paragraph, section, table } from '../blocks.ts';
@@ -44,7 +44,7 @@ export function describeProbe(probe: ResultOf<'probe'>, { brief, summary, detail
   ];
 }
 
-/** Those of the `stored` probes that are about the same disk. */
+/** Shows the `stored` probes of the same disk. */
 export function historySection(probe: Probe, stored: readonly Probe[]): Blocks {
   const rows = volumeHistory(stored.filter((other) => historyKey(other) === historyKey(probe)));
   if (rows.length === 0) return undefined;

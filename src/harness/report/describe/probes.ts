@@ -1,4 +1,4 @@
-/** Several disks, the best first. Of several probes of one disk, the newest is shown and the others are its history. */
+/** The report that ranks several disks. If a disk was probed repeatedly, the newest probe is shown and the rest form its history. */
 import { UsageError } from '../../../common/base/errors.ts';
 import { probeTimeouts } from '../../assemble/advice.ts';
 import { judgedLatency } from '../../judge/disk/stored.ts';
@@ -64,11 +64,11 @@ export function describeProbes({ probes, history }: ResultOf<'probes'>, options:
   ];
 }
 
-/** The jobs of one fio file are no alternatives, so the worst of them is the answer. */
+/** Recommends the best disk. The jobs in one fio file are not alternatives, so the worst one determines the verdict. */
 function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text' | 'checks' | 'notes' | 'next'> {
   const [best] = disks as [Probe];
   const passed = disks.filter(({ verdict }) => verdict === 'pass').length;
-  // The disk whose probe was interrupted may be the best.
+  // Make no recommendation after an interruption, because the interrupted disk may be the best.
   const isChoice = passed > 0 && best.recipe !== 'fio' && !disks.some(({ partial }) => partial);
   const count = `${passed} of ${disks.length} ${best.recipe === 'fio' ? 'fio jobs' : 'disks'} passed`;
   const checks = disks.map((probe) => ({
@@ -78,7 +78,7 @@ function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text'
     limit: decidingText(probe),
   }));
   return {
-    // A cross above a good choice would say that there is none.
+    // A failure mark next to a recommendation would suggest that no disk passed.
     verdict: isChoice && passed < disks.length ? undefined : worstVerdict(disks.map(({ verdict }) => verdict)),
     text: isChoice
       ? `${count}. Recommended: ${nameOf(best, disks)}${passed > 1 ? ' (lowest p99 latency)' : ''}`
@@ -92,13 +92,13 @@ function choiceOf(disks: readonly Probe[]): Pick<AnswerBlock, 'verdict' | 'text'
   };
 }
 
-/** What limits the comparison, but does not show in the row of a disk. */
+/** Returns caveats that affect the comparison but do not appear in the disk's row. */
 function listCaveats(probe: Probe): string[] {
   const skipped = probe.warnings.filter(({ code }) => code === 'not-measured' || code === 'fio-not-judged');
   return [saturationText(probe) ?? [], skipped.map(({ text }) => text)].flat();
 }
 
-/** Each distinct text once, after the names of its disks unless all disks have it. */
+/** Lists each distinct text once, prefixed with its disks' names unless it applies to all. */
 function perDisk(disks: readonly Probe[], listTexts: (probe: Probe) => string[]): string[] {
   const names = new Map<string, string[]>();
   for (const probe of disks) {
@@ -107,18 +107,18 @@ function perDisk(disks: readonly Probe[], listTexts: (probe: Probe) => string[])
   return [...names].map(([text, own]) => (own.length === disks.length ? text : `${own.join(', ')}: ${text}`));
 }
 
-/** Machines of one kind have the same paths and devices, so the newest probe of one must not stand for another. */
+/** Includes the host name, because identical hosts have the same paths and devices. */
 function diskKey(probe: Probe): string {
   return joined([probe.environment?.hostName, historyKey(probe)]);
 }
 
-/** The path, with more if another probe has it too. */
+/** Returns the path, plus the host, device and recipe if another probe has the same path. */
 function nameOf({ path, environment, volume, recipe }: Probe, all: readonly Probe[]): string {
   const isShared = all.filter((other) => other.path === path).length > 1;
   return isShared ? `${path} (${joined([environment?.hostName, volume.device, recipe], ', ')})` : path;
 }
 
-/** The probes with the best disk first: by verdict, then by p99. */
+/** Sorts probes best first: by verdict, then by p99. */
 export function ranked(probes: readonly Probe[]): Probe[] {
   const order = { pass: 0, inconclusive: 1, fail: 2 };
   const p99 = (probe: Probe): number => judgedLatency(probe).p99 ?? Infinity;

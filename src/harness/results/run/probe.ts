@@ -8,12 +8,12 @@ import { StatedClusterSchema } from './cluster.ts';
 
 const quantity = z.number().nonnegative();
 
-/** The machine that measured. */
+/** The host that ran the measurement. */
 export const EnvironmentSchema = storedObject({
   /** The version of this program. */
   etcdmark: z.string(),
   node: z.string(),
-  /** Such as `Linux 6.1.0-18-amd64`. */
+  /** The kernel version, such as `Linux 6.1.0-18-amd64`. */
   kernel: z.string(),
   cpu: z.string(),
   cpuCount: z.int().positive().optional(),
@@ -22,17 +22,17 @@ export const EnvironmentSchema = storedObject({
   arch: z.string().optional(),
   virtualization: z.string().nullable().optional(),
   hostName: z.string().optional(),
-  /** Such as `m6i.large`; absent if the machine does not tell. */
+  /** The cloud instance type, such as `m6i.large`, if the host reports one. */
   instanceType: z.string().optional(),
-  /** From --label, such as `rack: '3'`. */
+  /** The values of --label, such as `rack: '3'`. */
   labels: z.record(z.string(), z.string()).optional(),
-  /** cgroup limits below what the machine has. */
+  /** cgroup limits, if they are below the host's capacity. */
   cpuLimit: z.number().positive().nullable().optional(),
   memoryLimitBytes: z.number().positive().nullable().optional(),
 });
 export type Environment = z.infer<typeof EnvironmentSchema>;
 
-/** The limit for the p99, and who sets it. */
+/** The p99 limit and its source. */
 const BudgetSchema = storedObject({ name: z.string(), p99Ms: z.number().positive(), source: z.string() });
 
 /** An I/O limit of a cgroup on the probed disk. */
@@ -43,7 +43,7 @@ const IoLimitSchema = storedObject({
   writesPerS: quantity.optional(),
 });
 
-/** What the disk did during the probe, from the kernel's counters. */
+/** Device activity during the probe, from the kernel's counters. */
 const DeviceUseSchema = storedObject({
   writesPerSync: quantity,
   writtenBytesPerSync: quantity,
@@ -64,7 +64,7 @@ const HostSettingsSchema = storedObject({
   cpuGovernor: z.string().nullable(),
 });
 
-/** The WAL's latency while other programs used the volume. */
+/** WAL latency during one phase of competing I/O. */
 const ProbePhaseSchema = storedObject({
   name: z.string(),
   /** The other loads on the volume. */
@@ -77,17 +77,17 @@ const ProbePhaseSchema = storedObject({
 
 /** An etcd that already ran on the probed disk. */
 const LiveEtcdSchema = storedObject({
-  /** What shows that it uses the disk. */
+  /** The evidence that this etcd uses the disk. */
   evidence: z.string(),
   pid: z.int().optional(),
   /** The probe was limited to this rate, so that it did not slow the etcd down. */
   pacedToPerS: z.number().positive().optional(),
-  /** Its own syncs since its start, from its metrics. */
+  /** etcd's own fsync latency since startup, from its metrics. */
   walFsyncMs: LatencySchema.optional(),
   backendCommitMs: LatencySchema.optional(),
-  /** What its own syncs say about the budget. */
+  /** The verdict for etcd's own latencies. */
   verdict: VerdictSchema.optional(),
-  /** Why its metrics could not be read. */
+  /** The reason why etcd's metrics could not be read. */
   unreadable: z.string().optional(),
 });
 
@@ -105,9 +105,9 @@ const RungSchema = storedObject({
   verdict: VerdictSchema.optional(),
 });
 
-/** The volume over a long time. */
+/** The results of the `sustained` recipe. */
 const SustainedSchema = storedObject({
-  /** Lasting changes of the rate or the latency. */
+  /** Sustained changes in rate or latency. */
   changes: z.array(
     storedObject({ atS: quantity, kind: z.enum(['rate', 'latency']), before: quantity, after: quantity }),
   ),
@@ -123,7 +123,7 @@ const SustainedSchema = storedObject({
   exhaustion: storedObject({ ratePerS: quantity, afterS: quantity.nullable() }).nullable(),
 });
 
-/** The round trip to another member, measured from this machine. */
+/** The RTT from this host to another member. */
 const ProbedPeerSchema = storedObject({
   address: z.string(),
   connectMs: LatencySchema,
@@ -131,7 +131,7 @@ const ProbedPeerSchema = storedObject({
   requestMs: LatencySchema,
 });
 
-/** How many times as long etcdmark's syncs took as those of fio. If `low` to `high` contains 1, the difference may be chance. */
+/** The ratio of etcdmark's fsync latency to fio's. The difference is not significant if the interval from `low` to `high` contains 1. */
 const FioRatioSchema = storedObject({ ratio: quantity, low: quantity, high: quantity });
 
 /** fio's results for the same recipe in the same directory: the medians of `pairs` runs that alternated with etcdmark's. */
@@ -150,48 +150,48 @@ const FioFiguresSchema = storedObject({
 const StallsSchema = storedObject({
   count: z.int().nonnegative(),
   totalMs: quantity,
-  /** The mean time from one to the next; null if there were fewer than two. */
+  /** The mean interval between stalls; null if there were fewer than two. */
   everyS: quantity.nullable(),
-  /** At most 50, in order of time. */
+  /** The 50 longest stalls at most, in chronological order. */
   longest: z.array(storedObject({ atS: quantity, durationMs: quantity })),
 });
 
-/** The writes that were due, on average. */
+/** The average scheduled write rate. */
 const ProbeLoadSchema = storedObject({
-  /** The profile; absent for an even rate. */
+  /** The profile name; absent for a constant rate. */
   name: z.string().optional(),
   writesPerS: quantity,
   bytesPerS: quantity,
-  /** Of a cluster's load, which has a burst in each minute. */
+  /** The rate of the burst that a cluster's workload has once per minute. */
   burstWritesPerS: quantity.optional(),
-  /** Nobody chose this load. */
+  /** The user did not select a workload. */
   isDefault: z.literal(true).optional(),
-  /** How many writes a client sends in a row, each after the answer to the last. */
+  /** The mean number of writes that a client sends in sequence, each after the previous response. */
   writesPerChain: quantity,
 });
 
-/** The disk without the load. */
+/** Microbenchmark results, measured without the workload. */
 const TraitsSchema = storedObject({
   /** Small syncs, back to back. */
   busySyncMs: LatencySchema,
-  /** The same, each after a pause of `idleMs`. */
+  /** Small fsyncs, each after a pause of `idleMs`. */
   idleSyncMs: LatencySchema,
   idleMs: quantity,
-  /** From the time that a large synced write takes longer than a small one. */
+  /** Write throughput, derived from the latency difference between large and small synced writes. */
   bytesPerS: quantity,
-  /** Scattered writes of one page. */
+  /** Random single-page writes per second. */
   iops: quantity.optional(),
-  /** Reads past the cache: in large pieces, as when etcd starts, and page by page, as after its database fell out of memory. */
+  /** Uncached read throughput: sequential, as at etcd's startup, and page by page, as after page cache eviction. */
   coldRead: storedObject({ bytesPerS: z.number().positive(), pagewiseBytesPerS: z.number().positive() }).optional(),
 });
 
-/** The compactions alone. In the latencies of the probe, they count by `share`. */
+/** Measurements during compactions only. The probe's overall latencies weight them by `share`. */
 const CompactionSchema = storedObject({
-  /** Fractional if the last one was cut short. */
+  /** The number of compactions; fractional if the last one did not finish. */
   count: quantity,
-  /** Of a whole one. */
+  /** The duration of one complete compaction. */
   durationS: quantity,
-  /** Of five minutes. */
+  /** The fraction of the five-minute interval spent compacting. */
   share: quantity,
   walFsyncMs: LatencySchema,
   backendCommitMs: LatencySchema,
@@ -200,7 +200,7 @@ const CompactionSchema = storedObject({
 export const ResourcesSchema = storedObject({ sizeBytes: quantity, iops: quantity, mibPerS: quantity });
 export type Resources = z.infer<typeof ResourcesSchema>;
 
-/** What a plan asks of a volume at the end of its horizon. */
+/** A plan's requirements for a volume at the end of the planning period. */
 const PlannedNeedsSchema = storedObject({
   writesPerS: quantity,
   walBytesPerS: quantity,
@@ -211,11 +211,11 @@ const PlannedNeedsSchema = storedObject({
 });
 export type PlannedNeeds = z.infer<typeof PlannedNeedsSchema>;
 
-/** The size that was given or planned, or else the one that the load leaves. */
+/** The database size: specified, planned, or estimated from the workload. */
 const ProbedDatabaseSchema = storedObject({
   sizeBytes: quantity,
   isGiven: z.boolean(),
-  /** What etcd can have of the volume. */
+  /** The space available to etcd. */
   roomBytes: quantity.optional(),
   /** The smallest quota for this size. A volume that cannot hold it fails, if the size was given. */
   quotaBytes: quantity.optional(),
@@ -223,7 +223,7 @@ const ProbedDatabaseSchema = storedObject({
   advisedQuotaBytes: quantity.optional(),
 });
 
-/** What every result has beside its verdict, unless an early release stored it. */
+/** The summary fields of every result. Early releases did not store them. */
 export const ANSWER = {
   text: z.string().describe('The headline of the result.').optional(),
   reason: z.string().describe('ok, or a code for the reason behind the verdict.').optional(),
@@ -237,14 +237,14 @@ export type Band = z.infer<typeof BandSchema>;
 
 /** The storage under a path. Null means that the host does not report it. */
 export const VolumeSchema = storedObject({
-  /** Such as `nvme0n1`, or the server of a network mount. */
+  /** The device name, such as `nvme0n1`, or the server of a network mount. */
   device: z.string().nullable(),
   model: z.string().nullable(),
   filesystem: z.string().nullable(),
   mountPoint: z.string().nullable().optional(),
   mountOptions: z.string().nullable(),
   rotational: z.boolean().nullable(),
-  /** Such as `aws-ebs`, `nvme`, `tmpfs`; null if unknown. */
+  /** The device class, such as `aws-ebs`, `nvme` or `tmpfs`; null if unknown. */
   class: z.string().nullable(),
   sizeBytes: quantity.nullable().optional(),
   freeBytes: quantity.nullable().optional(),
@@ -254,7 +254,7 @@ export const VolumeSchema = storedObject({
   fua: z.boolean().nullable().optional(),
   /** `local`, `network`, `virtual`, `memory`, `layered` or `unknown`. */
   storage: z.string().optional(),
-  /** What remains unknown although the class is known. */
+  /** A caveat about what the class does not reveal. */
   classNote: z.string().optional(),
   ioLimits: z.array(IoLimitSchema).optional(),
   /** All layers from the mounted device down to the disks. */
@@ -295,10 +295,10 @@ export const ProbeSchema = storedObject({
   /** The interval that contains the true p99 with this `confidence`; null if there are too few samples. */
   p99IntervalMs: z.tuple([quantity, quantity]).nullable(),
   confidence: z.number().min(0).max(1),
-  /** The p99 must be below this. */
+  /** The p99 limit. */
   budgetMs: z.number().positive().optional(),
   budget: BudgetSchema.optional(),
-  /** Commits fail from the limit at which they otherwise warn. */
+  /** Backend commits fail at the limit that would otherwise only warn. */
   isStrict: z.literal(true).optional(),
   /** The samples behind `p99IntervalMs`. */
   effectiveSamples: quantity.optional(),
@@ -306,7 +306,7 @@ export const ProbeSchema = storedObject({
   secondsToDecide: quantity.nullable().optional(),
   /** Switches to the next WAL segment. The samples include them. */
   segmentSwitchMs: LatencySchema.optional(),
-  /** How many of the judged samples reached the budget, and how sure that makes that the p99 is below it. */
+  /** The number of samples at or above the limit, and the confidence that the p99 is below it. */
   overBudget: storedObject({ samples: z.int().nonnegative(), passConfidence: z.number().min(0).max(1) }).optional(),
   liveEtcd: LiveEtcdSchema.optional(),
   deviceUse: DeviceUseSchema.optional(),
@@ -331,30 +331,30 @@ export const ProbeSchema = storedObject({
   /** The commits that took a heartbeat interval or longer, and those that reached their limit. */
   hiccups: storedObject({ count: z.int().nonnegative(), slowedCommits: z.int().nonnegative() }).optional(),
   database: ProbedDatabaseSchema.optional(),
-  /** What the free space is checked against. Releases up to 1.2.0 did not store it. */
+  /** The sizing that free space is checked against. Releases up to 1.2.0 did not store it. */
   sizing: SizingSchema.optional(),
-  /** What a member writes under this load. Filesystem and drive add to it. */
+  /** The bytes that a member writes under this workload, excluding write amplification. */
   wear: storedObject({ bytesPerYear: quantity, enduranceBytes: quantity.optional() }).optional(),
-  /** It was near a limit after its planned time, and went on. */
+  /** The probe was extended because a result was close to a limit. */
   isProlonged: z.boolean().optional(),
-  /** How long a write that comes at a random moment waits until it is durable. */
+  /** Write latency with queueing: the time until a randomly arriving write is durable. */
   writeWaitMs: LatencySchema.optional(),
-  /** What was judged, the worst first. */
+  /** The checks, sorted worst first. */
   checks: z.array(CheckSchema).optional(),
   /** Added when a probe of a release before 1.0 is read: its checks in today's shape. */
   upgradedChecks: z.array(CheckSchema).optional(),
   /** The id of the check that decided against a pass. If it is absent, the p99 decided. */
   decidedBy: z.string().optional(),
-  /** What to do now. */
+  /** The recommended next step. */
   next: z.string().optional(),
-  /** Why the disk missed a limit: a clause, and a code. */
+  /** The likely cause of an exceeded limit, as a clause. `causeCode` is its code. */
   cause: z.string().optional(),
   causeCode: z.string().optional(),
   /** The time of the write before each sync. */
   writeMs: LatencySchema.optional(),
   backendCommitMs: LatencySchema.optional(),
   maxRateWithinBudgetPerS: quantity.nullable().optional(),
-  /** What was written. */
+  /** The I/O pattern. */
   method: storedObject({
     writeBytes: z.int().positive(),
     fileBytes: z.int().nonnegative().optional(),
@@ -362,7 +362,7 @@ export const ProbeSchema = storedObject({
     samples: z.int().nonnegative().optional(),
     /** The other loads on the volume. */
     neighbours: z.string().optional(),
-    /** The one of them beside which `walFsyncMs` was measured. */
+    /** The neighbour that ran while `walFsyncMs` was measured. */
     judgedBeside: z.string().optional(),
   }).optional(),
   /** One entry per second. In a long probe, per `spanS` seconds, with the p99 of the worst of them. */
@@ -385,7 +385,7 @@ export const ProbeSchema = storedObject({
 });
 export type Probe = z.infer<typeof ProbeSchema>;
 
-/** The deciding check comes first. One of them is that of the p99. */
+/** Returns the checks, with the deciding one first. They always include the p99 check. */
 export function checksOf({ checks, upgradedChecks = checks }: Probe): [Check, ...Check[]] {
   return upgradedChecks as [Check, ...Check[]];
 }
