@@ -78,7 +78,7 @@ function limitsOf({ iops, mibPerS }: Speed): Pick<DiskModel, 'bytesPerS' | 'limi
 function gp3(speed: Speed = namedVolume(VOLUME_TYPES.gp3)): DiskModel {
   return {
     name: 'gp3',
-    title: `EBS gp3, ${speed.iops.toLocaleString('en')} IOPS, dedicated volume`,
+    title: `EBS gp3, ${speed.iops.toLocaleString('en')} IOPS`,
     asOf: READ,
     sources: [EC2_GUIDE, GP_MEASURED, SAVED_MEASURED],
     confidence: 'medium',

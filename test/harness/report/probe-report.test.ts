@@ -58,7 +58,7 @@ describe('the page about a probe', () => {
     expect(page).not.toContain('<script');
     expect(page.match(/<svg/g)?.length).toBeGreaterThanOrEqual(2 * ids.length);
     // Every chart has a table.
-    expect(page.match(/as a table<\/summary>/g)).toHaveLength(figureIds(page).length);
+    expect(page.match(/<summary>Data table: /g)).toHaveLength(figureIds(page).length);
   });
 
   it('shows the table of a recipe without its chart if there is too little for a chart', async () => {

@@ -22,15 +22,7 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
     disk.confidence,
     disk.sources.map((source) => sources.indexOf(source) + 1).join(', '),
   ]);
-  const each = list(
-    disks.map((disk) => ({
-      title: `${disk.name}:`,
-      text: joined(
-        [`${disk.title}.`, `${disk.text.startsWith('fsync') ? disk.text : capitalized(disk.text)}.`, disk.note],
-        ' ',
-      ),
-    })),
-  );
+  const each = list(disks.map((disk) => ({ title: `${disk.name}:`, text: describeModel(disk) })));
   return [
     detail(answer({ subject: 'Disk models', text: countOf(disks.length, 'disk model') })),
     table({
@@ -46,4 +38,9 @@ export function describeDisks({ disks }: ResultOf<'disks'>, { details }: ReportO
     details ? each : [detail(each), inShort(paragraph('For details on one model, run: etcdmark disks gp3'))],
     section('Sources', list(sources, 'steps')),
   ];
+}
+
+function describeModel({ title, text, note }: ResultOf<'disks'>['disks'][number]): string {
+  const verdict = text?.startsWith('fsync') ? text : ifKnown(text, capitalized);
+  return joined([`${title}.`, verdict && `${verdict}.`, note], ' ');
 }
