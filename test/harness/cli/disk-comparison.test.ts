@@ -37,7 +37,7 @@ it.each([
   );
   expect(text).toMatch(new RegExp(`^  ${model} +${verdict} `, 'm'));
   const [sign, outcome] = verdict === 'fail' ? ['✗', 'passed on 0 of 1'] : ['?', 'was inconclusive on every'];
-  expect(text.startsWith(`${sign} The load ${outcome} disk.\n\n  ${sign} ${model}: `)).toBe(true);
+  expect(text.startsWith(`${sign} The workload ${outcome} disk.\n\n  ${sign} ${model}: `)).toBe(true);
   expect(text.includes('This host’s disk is too slow')).toBe(verdict === 'inconclusive');
 });
 

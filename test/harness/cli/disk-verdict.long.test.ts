@@ -113,7 +113,7 @@ describe('the members of an assessment', () => {
     const { exitCode, text } = await said('assess');
     expect(exitCode).toBe(99);
     expect(text).toMatch(
-      /^✗ etcd on \S+ misses a limit .* ✗ \S+ 15.9 ms WAL fsync p99 of a must be below 10 ms .* Use a faster disk\./,
+      /^✗ Workload \S+ failed on \S+ .* ✗ \S+ 15.9 ms WAL fsync p99 of a must be below 10 ms .* Use a faster disk\./,
     );
   });
 
@@ -130,7 +130,7 @@ describe('the members of an assessment', () => {
     const { exitCode, text } = await said('assess', '--probe-duration=60s');
     expect(exitCode).toBe(0);
     expect(text).toMatch(
-      /^✓ \S+ meets etcd’s disk requirements .* The probe was inconclusive, but the members met every limit/,
+      /^✓ \S+ meets etcd’s disk requirements .* The disk probe alone was inconclusive, but all workloads passed on this disk/,
     );
     const [folder] = readdirSync('reports/runs');
     for (const one of [text, readFileSync(`reports/runs/${folder}/summary.md`, 'utf8')]) {
@@ -166,7 +166,7 @@ describe('an assessment that ends early', () => {
     useMember(HEALTHY_MEMBER, LOADS[2]);
     const { exitCode, stdout, stderr } = await runCli(['assess']);
     expect([exitCode, stderr]).toEqual([1, expect.stringContaining('a member did not start')]);
-    expect(stdout).toMatch(/^\? Inconclusive: not all loads were measured[^]*ended before running ci-200-jobs/);
+    expect(stdout).toMatch(/^\? Inconclusive: not all workloads were measured[^]*ended before running ci-200-jobs/);
     const folder = `reports/runs/${readdirSync('reports/runs')[0]}`;
     const runs = LOADS.slice(0, 2).map((name) => ({ profile: { name } }));
     expect(await readResult(folder)).toMatchObject({ verdict: 'inconclusive', runs });

@@ -63,7 +63,7 @@ describe('results of fio', () => {
 
   it.each([
     ['no json at all', /is not fio output/],
-    ['{"a": 1}', /no 'fio version'/],
+    ['{"a": 1}', /neither 'fio version'/],
     [fio(0, FAST), /has no fsync latencies: run fio with --fdatasync=1/],
     [fio(10, { '50.000000': 1 }), /has no fsync p99:/],
   ])('that are invalid are refused', (text, message) => {

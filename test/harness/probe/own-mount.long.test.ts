@@ -25,12 +25,22 @@ describe.runIf(HAS_SANDBOX)('--require-mount', () => {
   it.each([
     ['a mounted volume', fstab('UUID=1 $S/a ext4 defaults 0 2\\n'), 'a/etcd', undefined],
     ['a volume in a comment', fstab('#UUID=1 $S/a/etcd ext4 defaults\\n'), 'a/etcd', undefined],
-    ['an unmounted volume', fstab('UUID=1\\t$S/a/etcd/\\text4 nofail\\r\\n'), 'a/etcd', '/etc/fstab lists'],
-    ['the same without its folder', fstab('UUID=1 $S/a/new ext4\\n'), 'a/new', '/etc/fstab lists'],
-    ['the same behind a link', `ln -s a link; ${fstab('UUID=1 $S/link/new ext4\\n')}`, 'a/new', '/etc/fstab lists'],
+    [
+      'an unmounted volume',
+      fstab('UUID=1\\t$S/a/etcd/\\text4 nofail\\r\\n'),
+      'a/etcd',
+      'in /etc/fstab but not mounted',
+    ],
+    ['the same without its folder', fstab('UUID=1 $S/a/new ext4\\n'), 'a/new', 'in /etc/fstab but not mounted'],
+    [
+      'the same behind a link',
+      `ln -s a link; ${fstab('UUID=1 $S/link/new ext4\\n')}`,
+      'a/new',
+      'in /etc/fstab but not mounted',
+    ],
     ['a volume on /mnt', 'mount --bind a /mnt', '/mnt', undefined],
-    ['a folder in /mnt', 'mount --bind a /mnt', '/mnt/etcd', 'is on /mnt, not on a mount of its own'],
-    ['a missing folder in /mnt', 'mount --bind a /mnt', '/mnt/new', 'is on /mnt, not on a mount of its own'],
+    ['a folder in /mnt', 'mount --bind a /mnt', '/mnt/etcd', 'is on /mnt, not on a dedicated mount'],
+    ['a missing folder in /mnt', 'mount --bind a /mnt', '/mnt/new', 'is on /mnt, not on a dedicated mount'],
     ['a volume below /mnt', 'mount --bind a /mnt; mount --bind b /mnt/etcd', '/mnt/etcd', undefined],
   ])('on a host: %s', async (_, setUp, path, expected) => {
     expect(await refusal(setUp, path)).toEqual(expected && expect.stringContaining(expected));
@@ -56,7 +66,7 @@ describe.runIf(HAS_SANDBOX)('--require-mount', () => {
     ['a new folder in it', 'a', '/disk/new', undefined],
     ['a plain folder of the host', 'plain', '/disk', 'not on a whole volume'],
     ['the root disk of the host', 'b', '/disk', 'is on the root filesystem of the host'],
-    ['a folder of the container', 'a', '/opt', 'not on a mount of its own'],
+    ['a folder of the container', 'a', '/opt', 'not on a dedicated mount'],
   ])('in a container: %s', async (_, given, path, expected) => {
     const found = await refusal(`${CONTAINER}; mount --bind ${given} root/disk`, path, 'chroot root');
     expect(found).toEqual(expected && expect.stringContaining(expected));

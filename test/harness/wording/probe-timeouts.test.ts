@@ -37,8 +37,8 @@ describe('timeouts from probed peers', () => {
     for (const address of ['127.0.0.1:23080', 'localhost:23080', '[::1]:23080']) {
       const advice = probeTimeouts(buildProbe({ changes: { peers: [peer(address, 0.1, 0.1)] } }));
       expect(advice.map((one) => one.answer)).toEqual(['cannot tell', 'cannot tell']);
-      expect(advice[0]?.because[0]?.text).toContain('this machine');
-      expect(advice[0]?.settle).toMatch(/not used, because all peers are on this machine.*--peer OTHER-MEMBER:23080$/);
+      expect(advice[0]?.because[0]?.text).toContain('this host');
+      expect(advice[0]?.settle).toMatch(/ignored because all peers are on this host.*--peer OTHER-MEMBER:23080$/);
     }
   });
 
