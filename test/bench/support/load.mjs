@@ -1,4 +1,4 @@
-// For generator-cost.mjs and generator-timing.mjs: load profiles, servers and generators.
+// Load profiles, servers and generators.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -48,23 +48,6 @@ async function helper(file, args) {
 export async function nullServer() {
   const { child, hello } = await helper('null-server.mjs', []);
   return { child, endpoint: `127.0.0.1:${hello}`, stop: () => child.kill('SIGKILL') };
-}
-
-/** wire-load.mjs in its own process; `kind` is lean or grpc-js. */
-export async function wireLoad(kind, endpoint) {
-  const port = Number(endpoint.split(':')[1]);
-  const options = { kind, port, connections: CONNECTIONS, callers: CALLERS };
-  const { child } = await helper('wire-load.mjs', [JSON.stringify(options)]);
-  return {
-    /** Sends `count` puts, in a closed loop unless a rate is given. */
-    async run(count, ratePerSecond) {
-      child.send(ratePerSecond === undefined ? { count } : { count, ratePerSecond });
-      const [answer] = await once(child, 'message');
-      if (answer.error !== undefined) throw new Error(answer.error);
-      return answer;
-    },
-    stop: () => child.disconnect(),
-  };
 }
 
 /** A generator whose process stays alive between runs, so that its code stays compiled. */

@@ -1,4 +1,4 @@
-// For matrix.mjs and faults.mjs: brings the results of a run into a form that can be compared between targets.
+// Brings the results of a run into a form that can be compared between targets.
 
 /** Shortens jobs to half a second and removes the warm-up: which requests fall into it depends on the speed of the server. */
 export function shortened(profile) {

@@ -1,4 +1,4 @@
-// For wire.mjs and generator-cost.mjs: a load generator in its own process, so that its CPU time can be measured.
+// For wire.mjs: a load generator in its own process, so that its CPU time can be measured.
 //
 // kind: lean (src/common/wire), grpc-js, or floor (prepared frames written to a socket without a protocol implementation)
 // { count }                 sends this many puts in a closed loop and answers { seconds, cpuUs, p99Ms }
