@@ -1,7 +1,7 @@
-# Probes the disk that is mounted at /var/lib/etcd, or runs any other command of etcdmark:
+# Probes the disk that is mounted at /var/lib/etcd, or runs any other etcdmark command:
 #   docker build -t etcdmark .
 #   docker run --rm --pid host -v /var/lib/etcd:/var/lib/etcd etcdmark
-# With --pid host, etcdmark sees an etcd that runs on this machine, and probes slowly beside it.
+# With --pid host, etcdmark detects an etcd that is running on this host, and throttles the probe to protect it.
 
 ARG NODE=node:22-bookworm-slim
 # Any image with glibc and libstdc++. Started members need sh, and the probe needs fallocate to prepare files as etcd does.
