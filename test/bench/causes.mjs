@@ -44,7 +44,7 @@ const PLANTS = {
     cause: 'cpu',
     strength: 5,
     plant: (cluster, percent) => limitCpu(cluster, cluster.leader().pid, percent),
-    follow: removedBy(/^Remove the CPU limit/),
+    follow: removedBy(/^Raise or remove the CPU limit/),
   },
   generator: {
     cause: 'generator',

@@ -15,11 +15,11 @@ const GIB = 2 ** 30;
 const DAY_S = 86_400;
 
 export const INPUT_LIMITS = {
-  duration: { what: 'a run, a probe or any other measurement', most: 7 * DAY_S, unit: 'seconds' },
-  yamlFile: { what: 'a profile, settings or other YAML', most: MIB, unit: 'bytes' },
+  duration: { what: 'the duration of a run, probe or other measurement', most: 7 * DAY_S, unit: 'seconds' },
+  yamlFile: { what: 'a YAML file, such as a profile', most: MIB, unit: 'bytes' },
   depth: { what: 'nesting in YAML and JSON', most: 64, unit: 'levels' },
   /** More than the longest run of any release has. */
-  json: { what: 'the objects and lists in one JSON file', most: 4_000_000, unit: 'entries' },
+  json: { what: 'objects and arrays in one JSON file', most: 4_000_000, unit: 'entries' },
   mapping: { what: 'one mapping in YAML', most: 10_000, unit: 'keys' },
   aliases: { what: 'one anchor in YAML', most: 100, unit: 'uses' },
   profileParts: {
@@ -28,7 +28,7 @@ export const INPUT_LIMITS = {
     unit: 'entries',
   },
   objects: { what: 'the objects of a profile', most: 100_000_000, unit: 'objects' },
-  preload: { what: 'what a profile writes before its load', most: 20_000_000, unit: 'objects' },
+  preload: { what: 'the preload of a profile', most: 20_000_000, unit: 'objects' },
   watches: { what: 'the watches of a profile', most: 500_000, unit: 'watches' },
   clients: { what: 'the clients or the burst of one source', most: 100_000, unit: 'at once' },
   steps: { what: 'the events, updates or renewals of one pod or lease', most: 100_000, unit: 'requests' },
@@ -36,21 +36,21 @@ export const INPUT_LIMITS = {
   rate: { what: 'the rate of one source', most: 2_000_000, unit: 'per second' },
   storedResult: { what: 'a stored result', most: 512 * MIB, unit: 'bytes' },
   /** A few hundred answers of etcd, or one of an apiserver with some thousand custom resources. */
-  metrics: { what: 'the used series in saved metrics, or in those of an apiserver', most: 200_000, unit: 'lines' },
+  metrics: { what: 'relevant series in saved metrics or kube-apiserver metrics', most: 200_000, unit: 'lines' },
   /** Without etcd_server_id, each scrape counts as a member. */
   members: { what: 'the members in saved metrics', most: 1_000, unit: 'members' },
-  kinds: { what: 'the kinds with objects or writes in the metrics of an apiserver', most: 5_000, unit: 'kinds' },
-  plannedParts: { what: 'the objects or disks that are named for a plan', most: 50, unit: 'names' },
-  plannedGrowth: { what: 'the growth until the end of a plan', most: 1_000, unit: 'times' },
+  kinds: { what: 'resource types with objects or writes in kube-apiserver metrics', most: 5_000, unit: 'kinds' },
+  plannedParts: { what: 'the objects or disks listed for a plan', most: 50, unit: 'names' },
+  plannedGrowth: { what: 'total growth over a plan', most: 1_000, unit: 'times' },
   plannedBytes: { what: 'the objects and history at the end of a plan', most: 1_024 * GIB, unit: 'bytes' },
   plannedWrites: { what: 'the writes at the end of a plan', most: 2_000_000, unit: 'per second' },
-  fioJobs: { what: 'the jobs in one output of fio', most: 1_000, unit: 'jobs' },
+  fioJobs: { what: 'the jobs in one fio output file', most: 1_000, unit: 'jobs' },
   /** etcd sends some hundred KiB. Each byte can become a hundred in memory. */
-  goProfile: { what: 'a Go profile of a gate, when unpacked', most: 2 * MIB, unit: 'bytes' },
-  backup: { what: 'a compressed backup, when unpacked', most: 32 * GIB, unit: 'bytes' },
+  goProfile: { what: 'an uncompressed Go profile', most: 2 * MIB, unit: 'bytes' },
+  backup: { what: 'the uncompressed size of a compressed backup', most: 32 * GIB, unit: 'bytes' },
   /** A support bundle of Talos has some hundred files and some ten MiB for each node. */
-  zippedLogs: { what: 'a zip of logs, when unpacked', most: 4 * GIB, unit: 'bytes' },
-  zippedFiles: { what: 'the files in a zip of logs', most: 50_000, unit: 'files' },
+  zippedLogs: { what: 'the uncompressed size of a log archive', most: 4 * GIB, unit: 'bytes' },
+  zippedFiles: { what: 'the files in a log archive', most: 50_000, unit: 'files' },
   textFile: { what: 'any other text file', most: 32 * MIB, unit: 'bytes' },
 } as const satisfies Record<string, InputLimit>;
 

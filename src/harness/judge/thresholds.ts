@@ -80,8 +80,8 @@ const ADJUSTABLE = {
 
 /** Thresholds for judging and explaining a run. */
 const OF_RUNS = {
-  leastCompletedShare: { value: 0.9, unit: 'of the scheduled requests', source: 'etcdctl check perf' },
-  mostErrorShare: {
+  minCompletedShare: { value: 0.9, unit: 'of the scheduled requests', source: 'etcdctl check perf' },
+  maxErrorShare: {
     value: 0.01,
     unit: 'of the scheduled requests',
     source: 'assumed: kube-apiserver retries, but 1% of failures shows in its own error rate',

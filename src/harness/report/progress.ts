@@ -28,7 +28,7 @@ const REDRAW_MS = 1_000;
 /** The interval between log lines that have live metrics, and with --verbose. */
 const LIVE_LINE_MS = 10_000;
 /** Bounds for the log interval, which grows during a long step. CI systems kill a job that is silent for ten minutes. */
-const LINE_MS = { least: 30_000, most: 300_000 };
+const LINE_MS = { min: 30_000, max: 300_000 };
 const CLEAR_LINE = '\r\u001b[2K';
 const CLEAR_LINE_ABOVE = '\u001b[1A\u001b[2K';
 const DEFAULT_COLUMNS = 80;
@@ -55,7 +55,7 @@ export function showProgress({ stream, isTerminal, clock, color, quiet = false, 
   const pauseMs = ({ progress }: Position): number => {
     if (hasBar) return REDRAW_MS;
     if (log !== undefined || liveTexts(progress).length > 0) return LIVE_LINE_MS;
-    return Math.min(LINE_MS.most, Math.max(LINE_MS.least, (1_000 * shown!.partElapsedS) / 2));
+    return Math.min(LINE_MS.max, Math.max(LINE_MS.min, (1_000 * shown!.partElapsedS) / 2));
   };
   const show = (): void => {
     const position = tracker.position();

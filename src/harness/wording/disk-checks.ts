@@ -163,8 +163,8 @@ export function shortageWords({
       `other processes used ${formatNumber(otherCpus)} CPUs, and ${member} was waiting for CPU ${lost}`,
       MORE_CPUS,
     ],
-    crowded: ['this host is short of CPU', `${named} was waiting for CPU ${lost}`, MORE_CPUS],
-    saturated: ['this host is short of CPU', `${named} saturated its only CPU`, MORE_CPUS],
+    crowded: ['this host is short of CPU', `${named} was waiting for CPU ${lost}`, 'Use a host with more CPUs.'],
+    saturated: ['this host is short of CPU', `${named} saturated its only CPU`, 'Use a host with faster CPUs.'],
   }[id] as [string, string, string];
   return { because, detail, next };
 }

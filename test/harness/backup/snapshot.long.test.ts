@@ -136,9 +136,9 @@ describeWithPeers(['etcd', 'etcdctl'], 'members that begin with a backup', () =>
     expect(links!.leaderWriteMs).toBeGreaterThan(40);
     expect(run.operations['update pods']!.responseMs.p50).toBeGreaterThan(40);
     const text = (await render(run, 'markdown')).replace(/\s+/g, ' ');
-    for (const words of ['with TLS', 'On a backup of', 'With links of 40 ms', 'Defragmentation'])
+    for (const words of ['with TLS', 'Database: restored from a', 'Simulated peer RTT: 40 ms', 'Defragmentation'])
       expect(text).toContain(words);
-    expect(text).not.toContain('Without the round trip');
+    expect(text).not.toContain('peer RTT was not simulated');
     const stored = readdirSync(output, { recursive: true, encoding: 'utf8' }).filter((name) =>
       /\.(json|html)$/.test(name),
     );

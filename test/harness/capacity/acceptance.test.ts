@@ -96,7 +96,7 @@ it('gives one next step for nearly the IOPS, in the summary and in one line', as
   const probe = probed({ ...NEEDS.minimum, iops: (NEEDS.minimum.iops * 1200) / 1400 });
   for (const form of [{ summary: true }, { brief: true }]) {
     const text = (await render(probe, 'text', form)).replaceAll(/\s+/g, ' ');
-    expect(text).toMatch(/Raise the IOPS of the volume, and check the limit of the machine\. $/);
+    expect(text).toMatch(/Increase the volume’s IOPS, and check the instance’s IOPS limit\. $/);
     expect(text).not.toMatch(/longer|again/);
   }
 });
@@ -105,7 +105,7 @@ it('gives a plan no firm No for IOPS that were measured on a busy CPU', async ()
   const probe = probed({ ...NEEDS.minimum, iops: NEEDS.minimum.iops / 2 }, [], 1, 0.5);
   const model = save('disk.json', serializeModel(modelFromProbe(probe, 'disk.json')));
   expect((await planned('--nodes=300', '--disk', model)).disks).toMatchObject([
-    { verdict: 'inconclusive', text: 'its probe was inconclusive, because the CPU was busy' },
+    { verdict: 'inconclusive', text: 'inconclusive when probed, because the probe was waiting for CPU' },
   ]);
 });
 
@@ -140,7 +140,7 @@ it.each([
   [['probe', '--plan', FILE, '--nodes=3'], 'remove --nodes'],
   [['probe', '--plan', FILE, '--rate=3'], 'remove --rate'],
   [['probe', '--plan', FILE, '--recipe=wal'], '--plan has no effect with --recipe wal'],
-  [['assess', '--plan', FILE, '--endpoints=127.0.0.1:1'], 'name its directory'],
+  [['assess', '--plan', FILE, '--endpoints=127.0.0.1:1'], 'need a directory to probe'],
   [['probe', '--plan', save('probe.json', JSON.stringify(buildProbe()))], 'use the output of etcdmark plan --json'],
   [['probe', '--plan', `${import.meta.dirname}/cases/plan-without-order.json`], 'regenerate it'],
 ])('refuses %j', async (argv, message) => {
@@ -150,7 +150,7 @@ it.each([
 
 itOnLinux('refuses a directory that is not mounted', async () => {
   const { exitCode, stderr } = await runCli(['probe', join(folder, 'not-mounted/etcd'), '--require-mount']);
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('not on a mount of its own')]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('not on a dedicated mount')]);
 });
 
 it.each([

@@ -80,7 +80,7 @@ apiserver_resource_objects{group="longhorn.io",resource="nodes"} 3`;
 it('refuses more series than the limit', async () => {
   const file = save('m.txt', 'apiserver_storage_objects{resource="pods"} 1\n'.repeat(200_001));
   const { exitCode, stderr } = await runCli(['plan', '--apiserver', file]);
-  expect(stderr).toMatch(/m\.txt is over the limit of 200,000 lines/);
+  expect(stderr).toMatch(/m\.txt exceeds the limit of 200,000 lines/);
   expect(exitCode).toBe(2);
 });
 

@@ -31,7 +31,7 @@ it.each([
 ])('reads the same with %s', async (_, text) => expect(await observed(text)).toEqual(await observed(WHOLE)));
 
 it('warns of a last line that may be cut', async () => {
-  expect((await observed(WHOLE.slice(0, -3))).warnings![0]).toMatch(/may be cut: etcd_request.* 396$/);
+  expect((await observed(WHOLE.slice(0, -3))).warnings![0]).toMatch(/may be truncated: etcd_request.* 396$/);
 });
 
 it('refuses more kinds than the limit', async () => {

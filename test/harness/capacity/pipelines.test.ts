@@ -135,8 +135,8 @@ it.each([
 it.each([
   ['system=jenkins', 'pods, tekton, argo'],
   ['tasks=5', 'set system=tekton'],
-  ['system=tekton controller-qps=20', 'leave out'],
-  ['system=argo kubelet=kwok', 'leave out kubelet'],
+  ['system=tekton controller-qps=20', 'remove controller-qps'],
+  ['system=argo kubelet=kwok', 'remove the kubelet setting'],
   ['system=argo run-size=8MB', '--set run-size=8MB'],
   ['system=argo steps=3', 'only Tekton tasks have steps'],
   ['pod-size=20kB', 'set system=tekton'],

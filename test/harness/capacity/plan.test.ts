@@ -54,7 +54,7 @@ describe('makePlan', () => {
       ['hdd', 'fail'],
       ['azure-p4', 'fail'],
     ]);
-    expect(disks[2]!.text).toMatch(/120 IOPS are below the minimum/);
+    expect(disks[2]!.text).toMatch(/120 IOPS is below the minimum/);
   });
 
   it('calls a disk too slow for its latency, however much it transfers', () => {

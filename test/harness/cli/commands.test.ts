@@ -49,11 +49,11 @@ describe('profiles', () => {
       file,
       text.replace(/^sources:\n/m, '$&  - { name: rare, model: health, arrivals: { kind: constant, rate: 1/h } }\n'),
     );
-    expect((await runCli(['profiles', 'check', file])).stdout).toContain('! Nothing is sent by "rare"');
+    expect((await runCli(['profiles', 'check', file])).stdout).toContain('! No requests are sent by "rare"');
 
     writeFileSync(file, text.replace(/metric: total\.responseMs/, 'metric: operations.create evnts.responseMs'));
     const unknown = await runCli(['profiles', 'check', file]);
-    expect(unknown.stderr).toContain("unknown class 'create evnts'; this profile has count events, create events,");
+    expect(unknown.stderr).toContain("unknown request class 'create evnts'; use count events, create events,");
   });
 
   it('prints a JSON Schema', async () => {
@@ -74,20 +74,20 @@ describe('report', () => {
 
   it('prints text on a terminal', async () => {
     const { stdout } = await runCli(['report', stored, '--no-color'], { isTerminal: true });
-    expect(stdout).toMatch(/^✓ PASS {2}The target handled the load of kubectl-apply-storm/);
+    expect(stdout).toMatch(/^✓ PASS {2}kubectl-apply-storm passed: p99 latency/);
   });
 
   it('shows several runs side by side as text and Markdown', async () => {
     const text = await runCli(['report', stored, stored, '--format', 'text']);
     expect(text.stdout).toMatch(/Metric +1 +2\n/);
-    expect(text.stdout).toMatch(/Response p99 +\S+ ms +\S+ ms \(× 1\)/);
+    expect(text.stdout).toMatch(/Latency p99 +\S+ ms +\S+ ms \(× 1\)/);
     const markdown = await runCli(['report', stored, stored, '--format', 'markdown']);
-    expect(markdown.stdout).toMatch(/\| Response p99 \| \S+\sms \| \S+\sms \(×\s1\) \|/);
+    expect(markdown.stdout).toMatch(/\| Latency p99 \| \S+\sms \| \S+\sms \(×\s1\) \|/);
   });
 
   it('does not count one run twice in a comparison', async () => {
     const { exitCode, stderr } = await runCli(['compare', stored, stored]);
-    expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/is named twice: name each run once/)]);
+    expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/is listed twice: pass each run only once/)]);
   });
 
   it('takes the directories that assess and probe --history made', async () => {
@@ -101,7 +101,9 @@ describe('report', () => {
     expect(links).toHaveLength(names.length);
     for (const link of links) expect(existsSync(join(folder, link))).toBe(true);
     const { stdout } = await runCli(['report', assessed, '--format', 'text']);
-    expect(stdout).toMatch(/^✓ \/var\/lib\/etcd is good for etcd\n[^]*✓ ci-200-jobs .*\n +✓ event-flood /);
+    expect(stdout).toMatch(
+      /^✓ \/var\/lib\/etcd meets etcd’s disk requirements\n[^]*✓ ci-200-jobs .*\n +✓ event-flood /,
+    );
     expect(JSON.parse((await runCli(['report', assessed, '--json'])).stdout)).toMatchObject({ kind: 'assessment' });
 
     const history = join(folder, 'history');
@@ -115,7 +117,7 @@ describe('report', () => {
     expect(parseRun(stdout, 'stdout')).toEqual({
       ...upgraded(buildRun()),
       reason: 'ok',
-      text: expect.stringContaining('handled') as string,
+      text: expect.stringContaining('passed') as string,
     });
   });
 
@@ -140,13 +142,13 @@ describe('report', () => {
       return file;
     });
     const { stdout } = await runCli(['report', a!, b!]);
-    expect(stdout).toContain('2 of 2 pass');
+    expect(stdout).toContain('2 of 2 disks passed');
     expect(JSON.parse((await runCli(['report', a!, b!, '--json'])).stdout)).toMatchObject({ kind: 'probes' });
     const both = join(folder, 'both.json');
     writeFileSync(both, (await runCli(['report', a!, b!, '--json'])).stdout);
     expect((await runCli(['report', both])).stdout).toBe(stdout);
     const markdown = await runCli(['report', a!, b!, '--format', 'markdown']);
-    expect(markdown.stdout).toContain('2 of 2 pass');
+    expect(markdown.stdout).toContain('2 of 2 disks passed');
     const refused = await runCli(['report', a!, stored]);
     expect([refused.exitCode, refused.stderr]).toEqual([2, expect.stringContaining('cannot be combined')]);
   });

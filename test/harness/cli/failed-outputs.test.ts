@@ -22,7 +22,7 @@ it('writes the other outputs, names each failure, and exits with 1', async () =>
   onTestFinished(() => void userFileReads.unsubscribe(breakDirectory));
   const outputs = ['--history', broken, '--junit', join(broken, 'probe.xml'), '--report', report];
   const { exitCode, stdout, stderr } = await runCli(['probe', '--from-fio', fio, ...outputs]);
-  expect(stdout).toContain('passes fio’s test');
+  expect(stdout).toContain('passes the fio test');
   expect(stderr).toMatch(/etcdmark: --history: .*\netcdmark: --junit: /);
   expect([exitCode, existsSync(report)]).toEqual([1, true]);
 });
@@ -30,11 +30,11 @@ it('writes the other outputs, names each failure, and exits with 1', async () =>
 it('prints no escape character of a path', async () => {
   const output = join(directory, '\x1b[31m.json');
   const { stdout, stderr } = await runCli(['plan', '--nodes', '3', '--disk', 'gp3', '--output', output]);
-  expect(stderr).toContain('gets an HTML page');
+  expect(stderr).toContain('will contain HTML');
   expect(stdout + stderr).not.toContain('\x1b');
 });
 
 it('takes no comment in --hosts for a host', async () => {
   const { stderr } = await runCli(['fleet', 'probe', '--hosts', '# control plane\na # control plane\na']);
-  expect(stderr).toContain('--hosts names a twice');
+  expect(stderr).toContain('--hosts lists a twice');
 });

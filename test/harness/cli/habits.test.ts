@@ -71,7 +71,7 @@ describe('a subcommand', () => {
   });
 
   it('is listed in the help of its group', async () => {
-    expect((await cli('fleet --help')).stdout).toMatch(/^ {2}watch +Sync once a second/m);
+    expect((await cli('fleet --help')).stdout).toMatch(/^ {2}watch +Measure fsync latency/m);
   });
 
   it.each([

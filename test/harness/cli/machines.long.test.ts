@@ -74,8 +74,5 @@ it('says before the probe that too few files may be open', async () => {
   const { exitCode, stderr } = await execa(
     options,
   )`sh -c ${script} sh ${process.execPath} ${MAIN} assess --live-etcd-at-risk`;
-  expect([exitCode, stderr]).toEqual([
-    1,
-    expect.stringMatching(/^etcdmark: a process may open only 64 files.*ulimit -n/s),
-  ]);
+  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/^etcdmark: the open file limit is 64,.*ulimit -n/s)]);
 });

@@ -108,7 +108,7 @@ describe('an input over its limit is refused by name', () => {
 
 it('refuses a namespace that would break the manifest', async () => {
   expect(await refusal(['fleet', 'probe', '--kubernetes', '--print-yaml', '--namespace', 'a\nb'])).toContain(
-    'is not a namespace',
+    'is not a valid namespace',
   );
 });
 

@@ -128,14 +128,14 @@ describe('a run', () => {
 });
 
 it.each([
-  ['probe --nodes=3 --rate=10', '--nodes and --rate both set the load'],
+  ['probe --nodes=3 --rate=10', '--nodes and --rate both set the workload'],
   ['probe --nodes=3 --recipe=wal', '--nodes has no effect with --recipe wal'],
   ['probe --from-fio=fio.txt --database-size=4GB', '--from-fio and --database-size cannot be combined'],
   ['plan --nodes=3 --snapshot=a.db', '--snapshot and --nodes cannot be combined'],
   ['plan --profile=ci-200-jobs --set=jobs=1 --set=jobs=2', '--set jobs is given twice'],
   ['run lease-churn --dry-run --set=jobs=5', 'jobs'],
   ['gate --baseline=bundled --candidate=127.0.0.1:1 --database-size=1GB', 'add --allow-fill'],
-  ['run', 'an argument is missing'],
+  ['run', 'missing argument'],
   ['fleet probe --kubernetes --print-yaml --nodes=300', '--nodes has no effect on the printed Job'],
 ])('refuses %s', async (line, message) => {
   const { exitCode, stderr } = await runCli(line.split(' '));

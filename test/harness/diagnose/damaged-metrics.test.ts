@@ -14,7 +14,7 @@ it('passes over sentences about metrics, and damage in unused ones', async () =>
 
 it('names a last line that may be cut, unless the buckets confirm it', async () => {
   const { sources } = await fromFiles('metrics', `${HEALTHY}etcd_server_leader_changes_seen_total 3`);
-  expect(sources![1]).toMatch(/m1\.log .*may be cut: etcd_server_leader_changes_seen_total 3$/);
+  expect(sources![1]).toMatch(/m1\.log .*may be truncated: etcd_server_leader_changes_seen_total 3$/);
   expect((await fromFiles('metrics', HEALTHY.trim())).sources).toHaveLength(1);
 });
 

@@ -25,8 +25,8 @@ it.each([['diagnose', '--offline'], ['plan']])('%s sends each header, and shows 
 });
 
 it.each([
-  [{}, /needs a tenant: add --prometheus-header X-Scope-OrgID=TENANT/],
-  [{ prometheusHeader: { 'X-Scope-OrgID': 'a' } }, /refuses the query/],
+  [{}, /requires a tenant: add --prometheus-header X-Scope-OrgID=TENANT/],
+  [{ prometheusHeader: { 'X-Scope-OrgID': 'a' } }, /rejected the query/],
   [{ prometheusHeader: 'hunter2' }, /^--prometheus-header needs a name and a value(?!.*hunter2)/],
   [{ prometheusHeader: 'A: b\r\nC: d' }, /needs a name and a value/],
   [{ prometheusHeader: ['a=1', 'A=2'] }, /twice/],

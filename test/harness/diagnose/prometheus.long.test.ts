@@ -104,10 +104,10 @@ describeWithPeers(['prometheus', 'promtool', 'openssl'], 'diagnose --prometheus'
 
   it.each([
     [{}, /has 7 etcd clusters: .*--selector 'cluster="slow"' \(m1\)/],
-    [{ selector: 'cluster=other' }, /has no etcd_server_has_leader\{cluster="other"\}/],
+    [{ selector: 'cluster=other' }, /has no data for etcd_server_has_leader\{cluster="other"\}/],
     [{ selector: 'a="b"} or up{' }, /is not a valid label selector/],
-    [{ selector: 'a=~"("' }, /refuses the query.*--selector/],
-    [{ prometheusUser: 'reader:wrong' }, /denies access \(401\)/],
+    [{ selector: 'a=~"("' }, /rejected the query.*--selector/],
+    [{ prometheusUser: 'reader:wrong' }, /denied access \(HTTP 401\)/],
     [{ prometheusCacert: undefined }, /Add --prometheus-cacert/],
   ])('says what is wrong with %j', (options, message) =>
     expect(offline({ ...access, ...options })).rejects.toThrow(message),

@@ -60,7 +60,7 @@ it('warns of commits of 40 ms on any member, and fails them with --strict-commit
   );
   expect([usual!.exitCode, strict!.exitCode]).toEqual([0, 99]);
   expect(usual!.stdout.replaceAll(/\s+/g, ' ')).toMatch(
-    /commit p99 of \S*committing: .* Next: for faster commits, raise/,
+    /commit p99 of \S*committing: .* Next: for faster commits, increase/,
   );
   expect(strict!.stdout.replaceAll(/\s+/g, ' ')).toMatch(/Backend commit p99 on \S*committing is over 32 ms/);
 });

@@ -78,7 +78,7 @@ describeWithPeers(['victoria-metrics'], '--prometheus with VictoriaMetrics', () 
 
   it.each([
     [undefined, /has 2 etcd clusters/],
-    ['a=~"("', /refuses the query.*--selector/],
+    ['a=~"("', /rejected the query.*--selector/],
   ])('says what is wrong with the selector %s', (selector, message) =>
     expect(offline({ prometheus, selector })).rejects.toThrow(message),
   );

@@ -104,11 +104,11 @@ describeWithNewEtcd('an etcd in the shape of', () => {
 
     it('is diagnosed with its metrics, settings, objects and certificate', async () => {
       const text = output(await onNode(name, 'diagnose', '--for', '2s', '--json'));
-      expect(text).not.toMatch(/lost its majority|--metrics-endpoints/);
+      expect(text).not.toMatch(/lost quorum|--metrics-endpoints/);
       expect(text).toMatch(/"electionMs": ?2500/);
       expect(text).toMatch(/Secrets.*encrypt/);
       expect(text).toMatch(/36[45] days/);
-      expect(text).toContain('No member answers others without a certificate');
+      expect(text).toContain('All members require a client certificate');
     });
 
     it('is spared a heavy probe', async () => {
@@ -155,9 +155,9 @@ describeWithNewEtcd('an etcd in the shape of', () => {
         `${of('RKE2').metricsUrl},${of('k3s').metricsUrl}/metrics`,
       ),
     ]);
-    expect(without.stdout).not.toMatch(/lost its majority|Nothing was wrong/);
+    expect(without.stdout).not.toMatch(/lost quorum|No problems found/);
     expect(without.stdout).toContain('--metrics-endpoints');
-    expect(output(named)).not.toMatch(/lost its majority|--metrics-endpoints/);
+    expect(output(named)).not.toMatch(/lost quorum|--metrics-endpoints/);
     // The metrics of another member do not count.
     const run = await measure(fromAfar, 'k3s', '--metrics-endpoints', of('RKE2').metricsUrl);
     expect(run.server.dbSizeBytes).toBeNull();

@@ -94,7 +94,9 @@ describe('the answer about a fleet', () => {
     const text = textOf(probed('node1', 30, { liveEtcd }), probed('node2', 273));
     expect(text).toMatch(/node1: Tested for [^:]* 30 writes\/s/);
     expect(text).toMatch(/node2: Tested for [^:]* 273 writes\/s/);
-    expect(text).toContain('node1: paced to 30 syncs/s because an etcd runs here (pid 9).');
+    expect(text).toContain(
+      'node1: the probe is limited to 30 fsyncs/s because an etcd process is running here (pid 9).',
+    );
     expect(text.match(/Tested for/g)).toHaveLength(2);
   });
 

@@ -110,6 +110,6 @@ describeWithPeers(['etcd'], 'a filled database', () => {
     ]);
     const { events, profile } = JSON.parse(stdout) as Run;
     expect(events?.map(({ kind }) => kind)).toContain('compaction');
-    expect(profile.description).toContain('on a database of 32');
+    expect(profile.description).toContain('(database size 32');
   });
 });

@@ -93,7 +93,7 @@ describe('the rules of a gate', () => {
 
   it.each([
     [{ schemaVersion: 1, metrics: { cpu: {} } }, 'unknown key "cpu": use one of syncsPerWrite'],
-    [{ schemaVersion: 1, metrics: { writeP50Ms: { smallestEffect: 5 } } }, 'write a share in percent'],
+    [{ schemaVersion: 1, metrics: { writeP50Ms: { smallestEffect: 5 } } }, 'must be a percentage'],
     [{ schemaVersion: 1, metrics: { writeP50Ms: { limit: '5%' } } }, 'unknown key "limit"'],
     [
       { schemaVersion: 1, metrics: { writeP50Ms: { smallestEffect: '5%', margin: '4%' } } },

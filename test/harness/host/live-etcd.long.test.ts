@@ -35,7 +35,7 @@ async function expectRefusal(command: string, advice: string): Promise<void> {
   const { exitCode, stderr } = await sandbox.run(command);
   expect([exitCode, stderr.replace(/\s+/g, ' ')], command).toEqual([
     2,
-    expect.stringContaining(`the load would slow it down: ${advice}, or add --live-etcd-at-risk`),
+    expect.stringContaining(`the workload would slow it down: ${advice}, or add --live-etcd-at-risk`),
   ]);
 }
 
@@ -54,14 +54,14 @@ describe.runIf(HAS_SANDBOX)('as root', () => {
     it('no command starts a load on its disk, or writes there', async () => {
       await startEtcd('exec $etcd --data-dir=$S/a/etcd');
       writeFileSync(join(sandbox.folder, 'run.json'), JSON.stringify(buildRun()));
-      await expectRefusal('cd a; etcdmark assess', 'test it gently with etcdmark probe .');
+      await expectRefusal('cd a; etcdmark assess', 'run a rate-limited test with etcdmark probe .');
       await expectRefusal('etcdmark assess b --data-root a', ELSEWHERE);
       await expectRefusal(`${RUN} --data-root a --snapshot missing.db`, ELSEWHERE);
       await expectRefusal(`TMPDIR=$S/a ${RUN} --disk-model gp3,io2`, ELSEWHERE);
       await expectRefusal(`${RUN} --data-root b --etcd-flag=--wal-dir=$S/a/log`, ELSEWHERE);
       await expectRefusal(
         'etcdmark gate --baseline "bundled data-root=b" --candidate "bundled data-root=a"',
-        'add data-root=FOLDER on another disk to the sides',
+        'add data-root=DIRECTORY on another disk to --baseline and --candidate',
       );
       await expectRefusal(
         'TMPDIR=$S/a etcdmark advise run.json --peer-rtt-ms 1 --verify',

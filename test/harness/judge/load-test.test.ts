@@ -195,7 +195,7 @@ describe('the page', () => {
     );
     const { stdout } = await runCli(['compare', ...files, '--format', 'html']);
     expect(stdout).toMatch(/id="compare-response".*baseline.*candidate/s);
-    expect(stdout).not.toContain('As in the baseline: WAL');
+    expect(stdout).not.toContain('Not counted as a regression: WAL');
     expect(stdout).toContain('The baseline had');
   });
 });

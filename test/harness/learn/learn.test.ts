@@ -162,7 +162,7 @@ describe('what a learned profile reproduces', () => {
   it.each([
     [135, 115, []],
     [1350, 400, [expect.stringContaining('creates more pods than it deletes')]],
-    [135, 0, [expect.stringContaining('Nothing deletes the pods')]],
+    [135, 0, [expect.stringContaining('never deletes the pods')]],
   ])('tells a steady state from growth with %i creations and %i deletions', (creations, deletions, warnings) => {
     const learned = learner();
     for (let i = 0; i < creations; i++) learned.add('pods', 'create', 1000, false, (90_000 * i) / creations);

@@ -31,21 +31,21 @@ const fast = buildProbe({ changes: { path: '/mnt/b' } });
 
 it('says which volume to use, without a cross', async () => {
   expect(await summaryOf(probesOf([slow, fast]))).toMatch(
-    /^Use \/mnt\/b: 1 of 2 passes\n\n {2}✓ \/mnt\/b .*\n {2}✗ \/mnt\/a /,
+    /^1 of 2 disks passed\. Recommended: \/mnt\/b\n\n {2}✓ \/mnt\/b .*\n {2}✗ \/mnt\/a /,
   );
-  expect(await summaryOf(probesOf([slow, { ...slow, path: '/mnt/c' }]))).toMatch(/^✗ 0 of 2 pass/);
+  expect(await summaryOf(probesOf([slow, { ...slow, path: '/mnt/c' }]))).toMatch(/^✗ 0 of 2 disks passed/);
 });
 
 it('keeps the line of a probe for scripts', async () => {
-  expect(await render(slow, 'text', { brief: true })).toMatch(/^FAIL {2}\/mnt\/a: No\. [^\n]*\n$/);
+  expect(await render(slow, 'text', { brief: true })).toMatch(/^FAIL {2}\/mnt\/a: 1% of WAL fsyncs [^\n]*\n$/);
   expect(await summaryOf(slow)).toMatch(
-    /^✗ \/mnt\/a is too slow for etcd\n\n {2}✗ WAL fsync p99 +[\d.]+ ms +limit 10 ms\n/,
+    /^✗ \/mnt\/a does not meet etcd’s disk requirements: fsync latency is too high\n\n {2}✗ WAL fsync p99 +[\d.]+ ms +limit 10 ms\n/,
   );
 });
 
 it.each([
   [50, 0, 'there are too few samples'],
-  [1000, 11, '1.1% of the samples are slow'],
+  [1000, 11, '1.1% of samples exceeded the limit'],
 ])('says why %i syncs with %i slow ones are inconclusive, and once what to do', async (count, slow, why) => {
   const disk = judged({ walFsyncMs: timed(count, slow, 12) });
   // These members are on another disk, so they do not settle it.
@@ -60,13 +60,13 @@ it('shows a hiccup once, and not as something to do', async () => {
   const disk = judged({ longestSync: { durationMs: 321, step: 'a' } });
   const text = await summaryOf(assessmentOf([upgraded(buildRun({ durationS: 2, changes: { disk } }))]));
   expect(text.match(/^.*321 ms.*$/gm)).toEqual([expect.stringMatching(/! Longest stall .* can delay a heartbeat/)]);
-  expect(text).not.toContain('Find what else');
+  expect(text).not.toContain('Look for other');
 });
 
 it('says what to do if a busy CPU left the probe without an answer', async () => {
   const warnings = [{ code: 'cpu-wait', text: 'The probe waited for a CPU.', rulesOutVerdict: true as const }];
   const text = await summaryOf(buildProbe({ medianMs: 30, changes: { verdict: 'inconclusive', warnings } }));
-  expect(text).toMatch(/the CPU was busy[^]*Stop other work on this machine, then probe again/);
+  expect(text).toMatch(/the probe was waiting for CPU[^]*Stop other processes on this host, then run the probe again/);
 });
 
 it.each([1, 40])('fits an assessment with syncs of %i ms, with its settings', async (fsyncMedianMs) => {

@@ -114,7 +114,7 @@ describeWithPeers(['etcd', 'etcdctl', 'bash'], 'a runbook', () => {
       }
       const diagnose = ['diagnose', '--for', '10s', '--endpoints', target.endpoints[0]!];
       for (const { stdout, exitCode } of await Promise.all(users.map((user) => runCli([...diagnose, ...user])))) {
-        expect(stdout).toContain('lost its majority');
+        expect(stdout).toContain('has lost quorum');
         expect(exitCode).toBe(99);
       }
     }));

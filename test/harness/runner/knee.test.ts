@@ -101,12 +101,12 @@ describe('the progress of the search', () => {
     };
     const knee = await findKnee({ slo: parseSlo('p99<50ms'), seed: 1, trial: server(1_500), onTrial });
     expect(lines).toHaveLength(knee.points.length + 2);
-    expect(lines[0]).toBe('trial 1: 100/s, p99 714 µs, met the SLO; next 200/s');
+    expect(lines[0]).toBe('trial 1: 100/s, p99 714 µs, met the SLO; next: 200/s');
     expect(lines[4]).toBe(
-      'trial 5: 1,600/s, p99 60 s, did not meet the SLO: p99 must be below 50 ms; next 1,131/s; about 92 s left',
+      'trial 5: 1,600/s, p99 60 s, missed the SLO: p99 must be below 50 ms; next: 1,131/s; about 92 s left',
     );
     // The run of the whole profile takes as long as a trial, and 20 s more.
-    expect(lines.at(-1)).toMatch(/; next the whole profile; about 32 s left$/);
+    expect(lines.at(-1)).toMatch(/; next: the full run; about 32 s left$/);
     expect(left).toBe(0);
   });
 });

@@ -15,5 +15,5 @@ it('keeps a run of hours small, with every request, every sync and the time of i
   expect(new Set(slicesOf(run)(240).map(({ completedPerS }) => completedPerS))).toEqual(new Set([8]));
   expect(run.server.walFsyncs).toBe(3 * SYNCS_PER_S * durationS);
   expect(run.stalls).toMatchObject([{ atS: 3_701, durationMs: expect.closeTo(2_000, -1) as number }]);
-  expect(await render(run, 'html')).toMatch(/Worst stalls[^]*1:01:41 h/);
+  expect(await render(run, 'html')).toMatch(/Longest stalls[^]*1:01:41 h/);
 });

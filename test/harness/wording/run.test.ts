@@ -73,10 +73,10 @@ it.each([
   ['leader-disk', /^Move \S+ to a faster, dedicated disk/],
   ['follower-disks', /^Move \S+ and \S+ to a faster, dedicated disk/],
   ['links', /^Move the members closer/],
-  ['cpu-limit', /^Remove the CPU limit of/],
-  ['generator', /^Give the load generator more CPU/],
+  ['cpu-limit', /^Raise or remove the CPU limit of/],
+  ['generator', /^Run the load generator on a host with more idle CPU/],
   ['quota', /--etcd-flag=--quota-backend-bytes=\d+$/],
-  ['lists', /^Let clients read less/],
+  ['lists', /^Reduce read traffic/],
 ])('the first step for the recorded cause %s is its remedy', (name, step) => {
   expect(runResult(recorded(name)).cause?.steps[0]).toMatch(step);
 });
@@ -93,7 +93,7 @@ const textOf = (run: Run): string => renderText(runResult(run)).replace(/\s+/g, 
 describe('the report', () => {
   it('gives the cause in its first sentence, then its remedy, then a row for each limit', () => {
     expect(textOf(recorded('cpu-limit'))).toMatch(
-      /^✗ FAIL event-flood \(\S+\) failed: \S+ gets too little CPU time\. Next: remove the CPU limit .* ✗ Latency p99 [\d.]+ s must be below 50 ms .* ✓ Errors 0 /,
+      /^✗ FAIL event-flood \(\S+\) failed: \S+ is CPU-throttled\. Next: raise or remove the CPU limit .* ✗ Latency p99 [\d.]+ s must be below 50 ms .* ✓ Errors 0 /,
     );
   });
 

@@ -43,7 +43,7 @@ export function faultOfAnswers({ total, operations, violations, lateWatches = []
   const fault = { id: 'failed-requests', failed: scheduled - total.completed, scheduled, errorCodes } as const;
   // A rare request type that always fails would otherwise just be missing from the result.
   const lacksKind = Object.values(operations).some(({ completed }) => completed === 0);
-  const isUnserved = lacksKind || fault.failed > DEFAULT_THRESHOLDS.mostErrorShare.value * scheduled;
+  const isUnserved = lacksKind || fault.failed > DEFAULT_THRESHOLDS.maxErrorShare.value * scheduled;
   if (isUnserved) return { ...fault, kind: 'unserved' };
   return errorCodes.length > 0 ? { ...fault, kind: 'errors' } : undefined;
 }

@@ -35,7 +35,7 @@ function failedRequests(baselines: readonly Run[], candidates: readonly Run[]): 
   const [mostBefore, mostAfter] = [Math.max(...before), Math.max(...after)];
   // One bad baseline run does not excuse more errors than a single run is allowed.
   const excused = Math.max(
-    Math.min(SAME_CAUSE_FACTOR * mostBefore, DEFAULT_THRESHOLDS.mostErrorShare.value),
+    Math.min(SAME_CAUSE_FACTOR * mostBefore, DEFAULT_THRESHOLDS.maxErrorShare.value),
     SAME_CAUSE_FACTOR * median(before),
   );
   const isUsuallyMore = median(after) > mostBefore;

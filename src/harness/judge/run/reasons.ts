@@ -86,11 +86,11 @@ function loadAndDisks(run: MeasuredRun): RunRuling[] {
 
 /** A met limit passes even with a busy load generator, because latency includes the generator's lag. */
 function limits(run: MeasuredRun): RunRuling[] {
-  const { leastCompletedShare, mostErrorShare } = DEFAULT_THRESHOLDS;
+  const { minCompletedShare, maxErrorShare } = DEFAULT_THRESHOLDS;
   const own = run.profile.thresholds ?? [];
   const defaults: Threshold[] = [
-    { metric: 'total.completedShare', comparison: '>=', value: leastCompletedShare.value },
-    { metric: 'total.errorShare', comparison: '<=', value: mostErrorShare.value },
+    { metric: 'total.completedShare', comparison: '>=', value: minCompletedShare.value },
+    { metric: 'total.errorShare', comparison: '<=', value: maxErrorShare.value },
   ];
   return [...own, ...defaults.filter(({ metric }) => !own.some((one) => one.metric === metric))].map((threshold) => {
     const measured = figureAt(run, threshold.metric);

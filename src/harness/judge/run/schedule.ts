@@ -12,5 +12,5 @@ const MAX_TAIL_S = 1;
 export function fellBehind({ schedule }: MeasuredRun): boolean {
   if (schedule === undefined) return false;
   const { plannedS, tookS } = schedule;
-  return tookS - plannedS > MAX_TAIL_S && plannedS / tookS < DEFAULT_THRESHOLDS.leastCompletedShare.value;
+  return tookS - plannedS > MAX_TAIL_S && plannedS / tookS < DEFAULT_THRESHOLDS.minCompletedShare.value;
 }

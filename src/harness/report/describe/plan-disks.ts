@@ -120,10 +120,7 @@ export function otherDisks(plan: Plan): Blocks {
   const rest = disks.filter((disk) => !shown.includes(disk));
   const reason = (disk: Offer): Item => {
     const text = joined(
-      [
-        `${joined([disk.text, disk.confidence !== 'low' && disk.note], '; ')}.`,
-        chosen && whenItPays(disk, chosen, plan),
-      ],
+      [`${disk.text}.`, disk.confidence !== 'low' && disk.note, chosen && whenItPays(disk, chosen, plan)],
       ' ',
     );
     return { mark: disk.verdict, title: `${disk.name}:`, text };

@@ -135,7 +135,8 @@ export function instanceFact(plan: Plan): Fact {
   const sentences = [
     instance ? `${instance.type} (${instance.cpus} vCPUs, ${formatBytes(instance.memoryBytes)})` : hostText(plan),
     hasNoType && `Check which ${PROVIDERS[machine.provider].title} instance types support this`,
-    addMemoryAtBytes !== undefined && `Add memory before the database exceeds ${formatBytes(addMemoryAtBytes)}`,
+    addMemoryAtBytes !== undefined &&
+      `This much memory supports a database of up to ${formatBytes(addMemoryAtBytes)}; add memory before it grows larger`,
   ].filter(Boolean);
   return [instance ? 'Instance' : 'Host', sentences.join('. ') + (sentences.length > 1 ? '.' : '')];
 }

@@ -29,7 +29,7 @@ interface Layout extends TextOptions {
 const PIPE_WIDTH = 100;
 
 /** Bounds for the text width, regardless of the terminal's width. */
-const WIDTHS = { least: 40, most: 110 };
+const WIDTHS = { min: 40, max: 110 };
 
 /** A summary fits a small terminal, with lines to spare for the report's path. */
 const SUMMARY = { width: 80, lines: 28 };
@@ -38,7 +38,7 @@ export function toText(
   blocks: readonly Block[],
   { color = false, width = PIPE_WIDTH, summary = false }: Partial<TextOptions> & { readonly summary?: boolean } = {},
 ): string {
-  const columns = Math.min(summary ? SUMMARY.width : WIDTHS.most, Math.max(WIDTHS.least, width));
+  const columns = Math.min(summary ? SUMMARY.width : WIDTHS.max, Math.max(WIDTHS.min, width));
   const options = { color, width: columns, isNarrow: width < PIPE_WIDTH };
   const most = Math.max(0, ...blocks.map((block) => itemsOf(block).length));
   // Sections, such as those of a failed gate, come after the summary and do not count toward its height.

@@ -33,10 +33,7 @@ export const LOAD: Wording<LoadCause | SloCause, CauseText, Case> = {
         ? 'Some requests were not sent on schedule.'
         : `Requests waited ${formatMs(measured)} in the load generator.`,
     ],
-    steps: [
-      'Stop other processes on the load generator host to free up CPU.',
-      nextStep('strongerGenerator', miss!.run),
-    ],
+    steps: ['Run the load generator on a host with more idle CPU.', nextStep('strongerGenerator', miss!.run)],
   }),
   'planned-fault': ({ fault }) => ({
     summary: `${fault.member} was unavailable, as scheduled by the profile.`,

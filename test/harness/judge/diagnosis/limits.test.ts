@@ -30,7 +30,7 @@ it.each([
   ['peerRttP99=80kB', /needs a number above 0: write peerRttP99=50 \(ms\)/],
   ['peerRttP99=-1', /needs a number above 0/],
   ['peerRttP99=Infinity', /needs a number above 0/],
-  ['quotaFullShare=80', /'quotaFullShare=80' is not a share from 0 to 1: write quotaFullShare=0\.8 for 80%/],
+  ['quotaFullShare=80', /'quotaFullShare=80' is not a fraction from 0 to 1: write quotaFullShare=0\.8 for 80%/],
 ])('refuses %s', (typed, message) => {
   expect(() => limitOption.read([typed])).toThrow(message);
 });

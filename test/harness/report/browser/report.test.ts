@@ -261,7 +261,7 @@ describeWithPeers(['chromium'], 'the report in a browser without scripts', () =>
 
   it('an assessment answers the question first, and has at most four screens', async () => {
     await withPage('assessment', { width: 1440, folded: true }, async (page) => {
-      expect(await page.locator('h1').innerText()).toMatch(/ is good for etcd$/);
+      expect(await page.locator('h1').innerText()).toMatch(/ meets etcd’s disk requirements$/);
       expect((await page.locator('html').boundingBox())!.height).toBeLessThan(4 * 900);
       expect(await page.locator('figure:visible').count()).toBe(1);
     });

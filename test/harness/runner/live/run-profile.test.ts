@@ -215,7 +215,7 @@ describeWithPeers(['etcd'], 'runProfile at a real etcd', () => {
         // Writes 64 KiB 200 times a second, after 4 MiB at the start.
         const profile = { ...loadProfile('quota-fill'), actions: [] };
         await expect(runTrial({ ...trial, profile, target: small })).rejects.toThrow(
-          /has ended early: at .*\/s, the database reached its quota: use a shorter --duration, or/,
+          /search stopped because the database reached its quota at .*\/s: use a shorter --duration, or/,
         );
       } finally {
         await small.stop();
